@@ -41,12 +41,13 @@ BACKUP is a backup or a directory of backups. Each DATA-DIR is a member's data
 directory, its WAL directory, or an archive of either. Without BACKUP, the
 replay starts from a member's own database or from the cluster's first entry,
 whichever leads farthest. The result is compared with the members' databases.
-It is complete only with the WALs of a majority of stopped members.
+It is complete only with the WALs of a majority of stopped members. If no intact
+database will do, an earlier state is recovered from the pages of corrupt ones.
 
 Exit codes:
   0  the snapshot was saved, or the history was listed
-  1  corrupt input, a gap, another cluster's WAL or a differing database
-     prevented that; the error shows the command that recovers the most
+  1  corrupt input, a gap, missing keys, another cluster's WAL or a differing
+     database prevented that; the error shows the command that recovers the most
   2  the replay could not run`,
 		Example: `  etcd-drill replay backup.db /var/lib/etcd --list
   etcd-drill replay backup.db /var/lib/etcd --save recovered.db
@@ -59,7 +60,10 @@ Exit codes:
 	flags.StringVar(&c.options.Output, "save", "", "file in which to save the new snapshot. It must not exist")
 	flags.Int64Var(&c.options.Before, "before-revision", 0, "stop before this revision (default: apply all entries)")
 	flags.BoolVar(&c.options.IncludeUncommitted, "include-uncommitted", false,
-		"also apply the last entries of the log, which the cluster may have discarded")
+		"also apply the last entries of the log, which the cluster may have discarded or which may depend on a missing key")
+	flags.BoolVar(&c.options.AllowMissingKeys, "allow-missing-keys", false,
+		"save the result even if a corrupt database has lost some keys. The output lists their revisions")
+	flags.BoolVar(&c.options.Force, "force", false, "use a database even if it contradicts itself or its WAL. The result may lack any key")
 	flags.BoolVar(&c.options.OptionalBackup, "optional-backup", false,
 		"use the backup only if it leads farther than the members' own files, and skip members that have no usable files")
 	flags.StringArrayVar(&c.options.Ignore, "ignore", nil,
@@ -68,7 +72,7 @@ Exit codes:
 		"the etcd that applies the entries: a version such as 3.6, an etcd binary, or a directory that contains one (default: the embedded etcd)")
 	flags.Var(&c.maxUnpacked, "max-unpacked", maxUnpackedUsage)
 	c.out.add(flags)
-	markAdvanced(flags, "optional-backup", "ignore", "max-unpacked")
+	markAdvanced(flags, "optional-backup", "ignore", "force", "max-unpacked")
 	return cmd
 }
 

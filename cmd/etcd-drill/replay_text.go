@@ -13,6 +13,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/internal/replay"
 	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/sys/holes"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 	"github.com/etcd-drill/etcd-drill/internal/sys/wrap"
 )
@@ -23,9 +24,12 @@ func writeReplay(w io.Writer, r replayResult) error {
 	field := func(label, format string, args ...any) {
 		lines = append(lines, fmt.Sprintf("%-10s %s", label, fmt.Sprintf(format, args...)))
 	}
-	if r.Base == "" {
+	switch {
+	case r.Base == "":
 		field("Base", "none; the WAL reaches back to the cluster's first entry")
-	} else {
+	case r.Salvaged:
+		field("Base", "revision %d, recovered from the pages of %s, which is corrupt", r.BaseRevision, shell.Path(r.Base))
+	default:
 		field("Base", "%s, revision %d", shell.Path(r.Base), r.BaseRevision)
 	}
 	for _, log := range r.WALs {
@@ -35,7 +39,9 @@ func writeReplay(w io.Writer, r replayResult) error {
 	for _, witness := range r.CheckedAgainst {
 		field("Checked", "against %s, which has the same keys at revision %d", shell.Path(witness.Path), witness.Revision)
 	}
-	if len(r.CheckedAgainst) == 0 {
+	if r.Salvaged {
+		field("Checked", "against the later records that remain in those pages")
+	} else if len(r.CheckedAgainst) == 0 {
 		field("Checked", "against nothing, because no other intact database is within these revisions")
 	}
 	field("Complete", "%s", r.completeText())
@@ -47,7 +53,11 @@ func writeReplay(w io.Writer, r replayResult) error {
 		case r.IncludesDoubtful:
 			advice = "applied as requested"
 		}
-		field("In doubt", "%s that the cluster may have committed or discarded, %s", english.Plural(r.InDoubt, "entry", "entries"), advice)
+		doubt := "that the cluster may have committed or discarded"
+		if r.Salvaged && len(r.MissingRevisions) > 0 {
+			doubt = "at the end of the log whose effect no page confirms"
+		}
+		field("In doubt", "%s %s, %s", english.Plural(r.InDoubt, "entry", "entries"), doubt, advice)
 	}
 	for _, warning := range r.Warnings {
 		lines = append(lines, "Warning: "+shell.Escape(warning))
@@ -81,6 +91,8 @@ func (r replayResult) revisionsText() string {
 
 func (r replayResult) completeText() string {
 	switch {
+	case len(r.MissingRevisions) > 0:
+		return "no: " + holes.Describe(r.MissingRevisions)
 	case r.Complete && r.options.Before > 0:
 		return fmt.Sprintf("yes, up to revision %d", r.Revision)
 	case r.Complete:

@@ -132,6 +132,9 @@ func (r *replay) try(ctx context.Context, p plan, witnesses []*base, lists bool)
 			return attempt{}, crashError{error: err, base: p.base}
 		}
 		overshot, isOvershot := errors.AsType[overshotError](err)
+		if err == nil {
+			return a.attempt, a.confirm()
+		}
 		if !isOvershot || steps.safe > 0 {
 			return a.attempt, err
 		}

@@ -10,6 +10,9 @@ import (
 
 	bolt "go.etcd.io/bbolt"
 
+	"github.com/etcd-drill/etcd-drill/internal/memberfiles"
+	"github.com/etcd-drill/etcd-drill/internal/salvage"
+	"github.com/etcd-drill/etcd-drill/internal/sys/holes"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 	"github.com/etcd-drill/etcd-drill/internal/wal"
 	"github.com/etcd-drill/etcd-drill/recovery"
@@ -36,6 +39,16 @@ type base struct {
 	cluster   *cluster
 	newestPut record // its revision is 0 if there is none
 	overlap   overlap
+
+	// proof is set if the database has been rebuilt from the pages of the file that name refers to.
+	proof *salvage.Base
+	// holes lists the revisions whose keys the database may lack.
+	holes []holes.Range
+	// isAudited is set once a database without a checksum has been checked against the WAL. If that has not confirmed it, doubt says why.
+	isAudited bool
+	doubt     string
+	// suspicion is a sign of lost keys that an intact database can have too, or is empty.
+	suspicion string
 }
 
 func (b *base) isEmpty() bool { return b.name == "" }
@@ -210,7 +223,15 @@ func (r *replay) readBackup(ctx context.Context, name string) (b *base, err erro
 			return b, tooNewError(name, revision)
 		}
 	}
-	if b.source, err = b.received.Check(ctx, r.Worker, offline.InPlace()); err != nil {
+	b.source, err = b.received.Check(ctx, r.Worker, offline.InPlace())
+	if objection := (&memberfiles.Database{Err: err}).Objection(); objection != "" && r.Force {
+		b.override(objection)
+		b.source, err = b.received.Check(ctx, r.Worker, offline.InPlace(), offline.AllowInconsistent())
+	}
+	if err != nil {
+		return b, err
+	}
+	if b.holes, err = holes.Find(r.StateDir, b.source.SHA256); err != nil {
 		return b, err
 	}
 	if i := slices.IndexFunc(r.databases, b.isCopyOf); i >= 0 {

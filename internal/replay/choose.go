@@ -42,7 +42,11 @@ func planFor(b *base, sources []*source, before int64) plan {
 		return p
 	}
 	p.chain = buildChain(b.position, sources)
-	if p.refusal = p.checkContinuity(sources); p.refusal != nil || p.stop != nil {
+	p.refusal = p.checkContinuity(sources)
+	if b.proof != nil && b.proof.Unconfirmed > 0 {
+		p.holdBack(b.proof.Unconfirmed)
+	}
+	if p.refusal != nil || p.stop != nil {
 		return p
 	}
 	if b.isBackup && b.own == nil && !p.meetsWAL(sources) {
@@ -61,6 +65,17 @@ type choice struct {
 	other *plan
 	// note says why an optional backup was not used.
 	note string
+}
+
+// usable returns the choice's plans that have no refusal.
+func (c choice) usable() (plans []plan) {
+	if c.chosen.refusal == nil {
+		plans = append(plans, c.chosen)
+	}
+	if c.other != nil {
+		plans = append(plans, *c.other)
+	}
+	return plans
 }
 
 // choose returns the plan that reaches farthest within the WALs' history. A backup, which may be nil, is never replaced, because the user

@@ -83,6 +83,9 @@ func (p plan) everMembers() map[identity.MemberID]bool {
 
 // continuityDoubt returns why it is not proven that the WALs continue the base, or "".
 func (b *base) continuityDoubt() string {
+	if b.doubt != "" {
+		return b.doubt
+	}
 	if b.isEmpty() || b.own != nil || b.overlap.isProof {
 		return ""
 	}

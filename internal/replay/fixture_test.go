@@ -265,6 +265,7 @@ func follow(t *testing.T, o Options, remedy Remedy) Result {
 	t.Helper()
 	o.Ignore = remedy.ignore
 	o.Before = remedy.before
+	o.Force = remedy.needsForce
 	result, err := replayed(t, o, remedy.paths...)
 	if err != nil || result.Revision != remedy.Revision {
 		t.Fatalf("%s: got revision %d and %v, want revision %d", remedy.Command, result.Revision, err, remedy.Revision)

@@ -12,6 +12,7 @@ import (
 	"github.com/dustin/go-humanize/english"
 
 	"github.com/etcd-drill/etcd-drill/internal/memberfiles"
+	"github.com/etcd-drill/etcd-drill/internal/sys/holes"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
@@ -31,6 +32,17 @@ type Remedy struct {
 	before int64
 	// needsBase is set if the command must start from its first argument, even if this command's backup is optional.
 	needsBase bool
+	// hasHoles and needsForce are set if the command needs --allow-missing-keys or --force.
+	hasHoles, needsForce bool
+}
+
+// onlyIf returns the remedy with one more condition.
+func (r Remedy) onlyIf(condition string) Remedy {
+	if r.condition != "" {
+		condition += " and " + r.condition
+	}
+	r.condition = condition
+	return r
 }
 
 // withRemedies returns an error that ends with the commands, and records them in the result.
@@ -43,7 +55,11 @@ func (r *replay) withRemedies(err error, result *Result, remedies ...Remedy) err
 		if remedy.condition != "" {
 			lead = "If " + remedy.condition + ", recover"
 		}
-		fmt.Fprintf(&text, "\n%s everything up to revision %d with this command:\n`%s`", lead, remedy.Revision, remedy.Command)
+		what := "everything"
+		if remedy.hasHoles {
+			what = "the other keys"
+		}
+		fmt.Fprintf(&text, "\n%s %s up to revision %d with this command:\n`%s`", lead, what, remedy.Revision, remedy.Command)
 	}
 	if len(remedies) == 0 {
 		return err
@@ -69,6 +85,12 @@ func (r *replay) command(remedy Remedy) string {
 	if r.IncludeUncommitted {
 		words = append(words, "--include-uncommitted")
 	}
+	if remedy.hasHoles {
+		words = append(words, "--allow-missing-keys")
+	}
+	if r.Force || remedy.needsForce {
+		words = append(words, "--force")
+	}
 	if r.OptionalBackup && !remedy.needsBase {
 		words = append(words, "--optional-backup")
 	}
@@ -89,6 +111,9 @@ func (r *replay) memberPaths() []string {
 // remedyFor returns the command that saves what an attempt has reached, with the arguments that select its base.
 func (r *replay) remedyFor(a attempt) Remedy {
 	remedy := Remedy{Base: a.base.name, Revision: a.revision, paths: r.Paths, ignore: slices.Clone(r.Ignore), before: r.Before}
+	if remedy.hasHoles = len(a.base.holes) > 0; remedy.hasHoles {
+		remedy.condition = "you accept that " + holes.Describe(a.base.holes)
+	}
 	if !a.hasReached(r.Before) {
 		remedy.before = 0
 		if a.stop != nil || r.Before > 0 {
@@ -140,6 +165,9 @@ func (r *replay) sides(ctx context.Context, a attempt) ([]Remedy, error) {
 			remedy = r.remedyFor(tried)
 			remedy.paths = append([]string{w.argument}, r.usablePaths()...)
 			remedy.needsBase = true
+			if remedy.needsForce, err = r.isObjectedTo(ctx, p); err != nil {
+				return nil, err
+			}
 			remedy.ignore = nil
 			for _, other := range witnessesFor(w, r.databases) {
 				remedy.ignore = append(remedy.ignore, other.name)
@@ -168,7 +196,7 @@ func (r *replay) refuse(ctx context.Context, c choice, result *Result) (err erro
 		remedies = []Remedy{{Base: newest.argument, Revision: newest.source.RestorePoint}}
 	}
 	if len(remedies) == 1 {
-		remedies[0].condition = "the members' files are from the right cluster"
+		remedies[0] = remedies[0].onlyIf("the members' files are from the right cluster")
 	}
 	return errors.Join(r.withRemedies(c.chosen.refusal, result, remedies...), err)
 }
@@ -181,7 +209,8 @@ func (r *replay) fail(ctx context.Context, a attempt, other *plan, result *Resul
 	}
 	var remedies []Remedy
 	var err error
-	if other == nil || other.reach() <= a.reach() || a.hasReached(r.Before) {
+	isSurpassed := other != nil && other.reach() > a.reach() && len(other.base.holes) == 0
+	if !isSurpassed || a.hasReached(r.Before) {
 		if remedies, err = r.sides(ctx, a); err != nil {
 			return errors.Join(reason, err)
 		}
@@ -191,7 +220,7 @@ func (r *replay) fail(ctx context.Context, a attempt, other *plan, result *Resul
 	}
 	more, err := r.remediesFor(ctx, *other)
 	if len(remedies) > 0 && len(more) == 1 {
-		more[0].condition = "the members' files are newer than the backup"
+		more[0] = more[0].onlyIf("the members' files are newer than the backup")
 	} else if other.reach() > a.reach() {
 		reason = fmt.Errorf("%w.\nThe members' own files reach farther than %s", reason, shell.Path(a.base.name))
 	}

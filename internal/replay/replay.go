@@ -1,7 +1,8 @@
 // Package replay recovers the writes that came after a backup from the members' write-ahead logs (WALs).
 //
 // It chooses the database that the WALs continue farthest, has a temporary etcd apply their entries, checks the result against the other
-// databases, and saves it as an ordinary snapshot. It only reads its inputs.
+// databases, and saves it as an ordinary snapshot. If no intact database will do, it looks for one in the pages of the corrupt ones.
+// It only reads its inputs.
 package replay
 
 import (
@@ -14,6 +15,8 @@ import (
 
 	bolt "go.etcd.io/bbolt"
 
+	"github.com/etcd-drill/etcd-drill/internal/dbpages"
+	"github.com/etcd-drill/etcd-drill/internal/salvage"
 	"github.com/etcd-drill/etcd-drill/internal/sys/diskspace"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 	"github.com/etcd-drill/etcd-drill/internal/wal"
@@ -43,7 +46,7 @@ var ErrUnknownDatabase = errors.New("the database to ignore is not among the sou
 
 // IsFailure reports whether an error proves that the sources cannot yield the target, rather than that the replay could not run.
 func IsFailure(err error) bool {
-	failures := []error{ErrGap, ErrCorrupt, ErrForeign, ErrDiffers, ErrShort}
+	failures := []error{ErrGap, ErrCorrupt, ErrForeign, ErrDiffers, ErrShort, ErrHoles, salvage.ErrUnproven}
 	return recovery.ProvedBad(err) || slices.ContainsFunc(failures, func(failure error) bool { return errors.Is(err, failure) })
 }
 
@@ -69,13 +72,17 @@ type Options struct {
 	Before int64
 	// IncludeUncommitted applies the entries at the end of the log even if the cluster may have discarded them.
 	IncludeUncommitted bool
+	// AllowMissingKeys saves a result even if the keys of some revisions are lost.
+	AllowMissingKeys bool
+	// Force uses a database even if it contradicts itself or its WAL.
+	Force bool
 	// OptionalBackup makes the backup only one more candidate for the base, and skips members' arguments that have no usable files.
 	OptionalBackup bool
 	// MaxBytes limits the extracted size of an archive.
 	MaxBytes int64
 	Etcd     Etcd
 	Worker   offline.Worker
-	// StateDir is where the temporary directory is recorded for Clean. It may be empty.
+	// StateDir is where the temporary directory is recorded for Clean, and where the holes of snapshots are. It may be empty.
 	StateDir string
 	// Program and Flags are the command that runs etcd-drill and the flags for Etcd and MaxBytes, which a Remedy repeats.
 	Program string
@@ -99,6 +106,15 @@ type replay struct {
 	databases    []*base
 	laterBackups []*base
 	traces       []trace
+	// corrupt holds the databases whose pages may still be of use, and pages those that have been opened.
+	corrupt []corruptFile
+	pages   []*dbpages.File
+	// salvaged is the base from those pages, or nil. intact is the plan that it has replaced, or nil.
+	salvaged    *base
+	intact      *plan
+	hasSalvaged bool
+	// noSalvage is why the pages have yielded no base, or nil.
+	noSalvage error
 	// seen holds the names of all databases and backups, and skipped the reasons why some cannot be used.
 	seen    []string
 	skipped []error
@@ -128,6 +144,9 @@ func Run(ctx context.Context, o Options) (result Result, err error) {
 				Path: s.name, Member: s.Member, FirstIndex: s.First(), LastIndex: s.Last().Index, Running: s.Running, Corrupt: len(s.Damage) > 0,
 			})
 			s.Close()
+		}
+		for _, file := range r.pages {
+			file.Close()
 		}
 		err = errors.Join(err, removeScratch())
 	}()
@@ -162,25 +181,51 @@ func (r *replay) run(ctx context.Context, result *Result) error {
 	}
 	for {
 		*result = Result{}
-		c := r.choose()
-		var err error
-		if r.OptionalBackup {
-			c, err = r.reconsider(ctx, c)
-		}
+		c, err := r.settle(ctx)
 		if err == nil {
 			err = r.carryOut(ctx, c, result)
 		}
-		crashed, ok := errors.AsType[crashError](err)
-		if !ok || !slices.Contains(r.databases, crashed.base) {
+		if !r.dropFailedBase(ctx, err) {
 			return err
 		}
-		// The database is to blame if etcd works without it.
-		if _, otherErr := r.try(ctx, plan{base: r.empty, cluster: newCluster()}, nil, false); otherErr != nil {
-			return err
-		}
-		r.databases = slices.DeleteFunc(r.databases, func(b *base) bool { return b == crashed.base })
-		r.skipped = append(r.skipped, unusableError(crashed.base.name, crashed.error))
 	}
+}
+
+// settle returns the choice once its bases have been audited, and the corrupt databases have been searched if that can help.
+func (r *replay) settle(ctx context.Context) (c choice, err error) {
+	for hasChanged := true; hasChanged && err == nil; {
+		if c = r.choose(); r.OptionalBackup {
+			if c, err = r.reconsider(ctx, c); err != nil {
+				return c, err
+			}
+		}
+		if hasChanged, err = r.auditBases(ctx, c); err == nil && !hasChanged {
+			hasChanged, err = r.salvageIfShort(ctx, c)
+		}
+	}
+	return c, err
+}
+
+// dropFailedBase stops using the base that is to blame for an error. It reports whether there is one.
+func (r *replay) dropFailedBase(ctx context.Context, err error) bool {
+	crashed, hasCrashed := errors.AsType[crashError](err)
+	if refuted, ok := errors.AsType[refutedError](err); ok && r.salvaged != nil {
+		r.abandonSalvage(refuted.error)
+		return true
+	}
+	if !hasCrashed || crashed.base != r.salvaged && !slices.Contains(r.databases, crashed.base) {
+		return false
+	}
+	// The database is to blame if etcd works without it.
+	if _, err := r.try(ctx, plan{base: r.empty, cluster: newCluster()}, nil, false); err != nil {
+		return false
+	}
+	if crashed.base == r.salvaged {
+		r.abandonSalvage(crashed.error)
+	} else {
+		r.ruleOut(crashed.base, crashed.error)
+	}
+	return true
 }
 
 // carryOut applies the chosen plan, and lists or saves the outcome.
@@ -213,8 +258,10 @@ func (r *replay) carryOut(ctx context.Context, c choice, result *Result) error {
 		return r.fail(ctx, a, c.other, result)
 	case r.isListing():
 		return nil
+	case len(a.base.holes) > 0 && !r.AllowMissingKeys:
+		return r.refuseHoles(ctx, a, result)
 	}
-	if err := r.save(ctx, a); err != nil {
+	if err := r.save(ctx, a, result); err != nil {
 		return err
 	}
 	result.File = r.Output
@@ -234,6 +281,7 @@ func (r *replay) readBases(ctx context.Context) (err error) {
 		if r.named, r.noBackup = r.chooseBackup(ctx); r.noBackup != nil && !rulesOutBackup(r.noBackup) {
 			return r.noBackup
 		}
+		r.keepCorruptBackup()
 	}
 	for _, name := range r.Ignore {
 		if !slices.ContainsFunc(r.seen, Options{Ignore: []string{name}}.ignores) {
@@ -245,12 +293,15 @@ func (r *replay) readBases(ctx context.Context) (err error) {
 
 // choose calls the function choose, and adds the reasons why databases were ruled out before.
 func (r *replay) choose() choice {
+	if r.salvaged != nil && r.salvaged.isBackup {
+		return choose(r.salvaged, nil, r.sources, r.Before)
+	}
 	c := choose(r.named, r.ownBases(), r.sources, r.Before)
 	switch {
 	case r.noBackup != nil && c.chosen.refusal == nil:
 		return choice{chosen: plan{refusal: r.noBackup}, other: &c.chosen}
 	case r.noBackup != nil:
-		c.chosen.refusal = r.noBackup
+		c.chosen.refusal = errors.Join(r.noBackup, r.noSalvage)
 	case r.named == nil && c.chosen.refusal != nil: // say why neither a member's database nor a WAL alone will do
 		c.chosen.refusal = errors.Join(append(r.skipped, c.chosen.refusal)...)
 	}
@@ -259,7 +310,11 @@ func (r *replay) choose() choice {
 
 // ownBases returns the bases that need no backup.
 func (r *replay) ownBases() []*base {
-	return append([]*base{r.empty}, slices.DeleteFunc(slices.Clone(r.databases), func(b *base) bool { return r.ignores(b.name) })...)
+	bases := append([]*base{r.empty}, slices.DeleteFunc(slices.Clone(r.databases), func(b *base) bool { return r.ignores(b.name) })...)
+	if r.salvaged != nil {
+		bases = append(bases, r.salvaged)
+	}
+	return bases
 }
 
 // witnesses returns the databases against which a result may be checked.
@@ -268,7 +323,7 @@ func (r *replay) witnesses() []*base {
 }
 
 // save writes the follower's database as a snapshot of the real cluster.
-func (r *replay) save(ctx context.Context, done attempt) error {
+func (r *replay) save(ctx context.Context, done attempt, result *Result) error {
 	b := done.base
 	r.Progress("saving " + shell.Path(r.Output))
 	storageVersion := b.source.StorageVersion
@@ -277,7 +332,7 @@ func (r *replay) save(ctx context.Context, done attempt) error {
 	}
 	path := filepath.Join(r.scratch, "snapshot.db")
 	err := useDatabase(done.database, true, func(tx *bolt.Tx) error {
-		return restoreIdentity(tx, done.final, done.position, storageVersion)
+		return errors.Join(done.dropPlaceholders(tx), restoreIdentity(tx, done.final, done.position, storageVersion))
 	})
 	if err == nil {
 		err = useDatabase(done.database, false, func(tx *bolt.Tx) error {
@@ -297,6 +352,11 @@ func (r *replay) save(ctx context.Context, done attempt) error {
 	if got := peeked[0]; got.RestorePoint != done.revision || got.RaftIndex != done.position.Index {
 		return fmt.Errorf("the snapshot has revision %d and Raft index %d instead of %d and %d",
 			got.RestorePoint, got.RaftIndex, done.revision, done.position.Index)
+	}
+	if len(b.holes) > 0 {
+		if err := r.recordHoles(path, b.holes); err != nil { // that must not block somebody's only copy
+			result.Warnings = append(result.Warnings, fmt.Sprintf("later commands cannot report the missing keys (%v)", err))
+		}
 	}
 	return publish(path, r.Output)
 }

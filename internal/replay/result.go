@@ -1,12 +1,16 @@
 package replay
 
 import (
+	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/dustin/go-humanize/english"
 
 	"github.com/etcd-drill/etcd-drill/harness/identity"
+	"github.com/etcd-drill/etcd-drill/internal/salvage"
+	"github.com/etcd-drill/etcd-drill/internal/sys/holes"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
@@ -17,7 +21,11 @@ type Result struct {
 	// Base is the backup that the entries were applied to. It is empty if they were applied from the cluster's first entry.
 	Base         string `json:"base,omitempty"`
 	BaseRevision int64  `json:"baseRevision"`
-	WALs         []WAL  `json:"wals"`
+	// Salvaged is set if Base is corrupt, and the entries were applied to an earlier state that was found in its pages.
+	Salvaged bool `json:"salvaged,omitempty"`
+	// MissingRevisions lists the holes in the result. The keys that were last written at those revisions are missing.
+	MissingRevisions []holes.Range `json:"missingRevisions,omitempty"`
+	WALs             []WAL         `json:"wals"`
 	// Revision is the last revision that was recovered, and Entries is the number of Raft entries that were applied.
 	Revision int64 `json:"revision"`
 	Entries  int   `json:"entries"`
@@ -27,7 +35,8 @@ type Result struct {
 	Doubt    string `json:"doubt,omitempty"`
 	// CheckedAgainst lists the databases that have the same revision and keys as the replay had at their index.
 	CheckedAgainst []Witness `json:"checkedAgainst,omitempty"`
-	// InDoubt is the number of entries that the cluster may have either committed or discarded. They were applied if IncludesDoubtful is set.
+	// InDoubt is the number of entries that the cluster may have either committed or discarded, or whose effect may depend on a missing
+	// key. They were applied if IncludesDoubtful is set.
 	InDoubt          int  `json:"inDoubt"`
 	IncludesDoubtful bool `json:"includesDoubtful,omitempty"`
 	// BeforeRevision is the highest value of --before-revision that works, if the target could not be reached.
@@ -65,6 +74,8 @@ type WAL struct {
 func (r *replay) describe(a attempt, result *Result) {
 	result.Revision = a.revision
 	result.Entries = a.entries
+	result.Salvaged = a.base.proof != nil
+	result.MissingRevisions = a.base.holes
 	for _, t := range a.testimonies {
 		if t.difference == "" {
 			result.CheckedAgainst = append(result.CheckedAgainst, Witness{Path: t.witness.name, Revision: t.witness.source.RestorePoint})
@@ -77,7 +88,19 @@ func (r *replay) describe(a attempt, result *Result) {
 		result.InDoubt = count(a.tail)
 	}
 	for _, skipped := range r.skipped {
-		result.Warnings = append(result.Warnings, skipped.Error())
+		isSalvaged := func(f corruptFile) bool {
+			return result.Salvaged && f.name == a.base.name && errors.Is(skipped, f.reason)
+		}
+		if !slices.ContainsFunc(r.corrupt, isSalvaged) {
+			result.Warnings = append(result.Warnings, skipped.Error())
+		}
+	}
+	if result.Salvaged && a.base.proof.HasLostLeases {
+		result.Warnings = append(result.Warnings, fmt.Sprintf("a page of leases is lost, so some leases may have a TTL of %d seconds "+
+			"instead of their own, and leases without keys may be missing", salvage.GuessedTTL))
+	}
+	if a.base.suspicion != "" && len(result.CheckedAgainst) == 0 {
+		result.Warnings = append(result.Warnings, shell.Path(a.base.name)+" may have lost keys: "+a.base.suspicion)
 	}
 	if !a.base.isEmpty() && !a.base.source.Hashed() && len(result.CheckedAgainst) == 0 {
 		result.Warnings = append(result.Warnings, shell.Path(a.base.name)+" has no checksum, so a corrupt value in it cannot be detected")
@@ -92,6 +115,9 @@ func (r *replay) describe(a attempt, result *Result) {
 func (r *replay) findDoubt(a attempt) string {
 	if len(a.differing()) > 0 {
 		return "the result differs from a database"
+	}
+	if len(a.base.holes) > 0 {
+		return holes.Describe(a.base.holes)
 	}
 	hasReached := a.hasReached(r.Before)
 	if a.doubt != "" && (!hasReached || a.usesTail()) {

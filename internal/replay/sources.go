@@ -129,17 +129,23 @@ func (r *replay) openMember(ctx context.Context, layout memberfiles.Layout, give
 	}
 	r.traces = append(r.traces, trace{name: nameOf(layout.SnapDir), index: files.Applied()})
 	for _, d := range files.Databases() {
-		b := &base{name: nameOf(d.Path), argument: nameOf(d.Path), source: d.Source, own: own}
+		b := &base{name: nameOf(d.Path), argument: nameOf(d.Path), source: d.Source, own: own, suspicion: d.Suspicion}
 		if root != given {
 			b.argument = given
 		}
 		r.traces = append(r.traces, trace{name: b.name, revision: d.RestorePoint})
 		r.seen = append(r.seen, b.name)
+		if d.Objection() != "" && r.Force {
+			b.override(d.Objection())
+			d.Err = nil
+		}
+		isCorrupt := d.IsCorrupt()
 		if d.Err == nil {
 			d.Err = b.read()
+			isCorrupt = d.Err != nil
 		}
 		if d.Err != nil {
-			r.skipped = append(r.skipped, unusableError(b.name, d.Err))
+			r.skip(b, d.Err, isCorrupt)
 		} else {
 			r.databases = append(r.databases, b)
 		}
@@ -150,7 +156,9 @@ func (r *replay) openMember(ctx context.Context, layout memberfiles.Layout, give
 // unusableError returns the reason why a member's database cannot be used, with its path as the user knows it.
 func unusableError(name string, err error) error {
 	if sourceErr, ok := errors.AsType[*recovery.SourceError](err); ok {
-		err = sourceErr.Fault
+		if err = sourceErr.Fault; errors.Is(err, recovery.ErrInconsistent) {
+			return fmt.Errorf("%s cannot be used without --force (%w: %s)", shell.Path(name), err, sourceErr.Why)
+		}
 	}
 	return fmt.Errorf("%s cannot be used (%w)", shell.Path(name), err)
 }
