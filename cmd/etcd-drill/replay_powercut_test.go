@@ -1,0 +1,262 @@
+package main
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+
+	bolt "go.etcd.io/bbolt"
+	"go.etcd.io/etcd/api/v3/mvccpb"
+	"go.etcd.io/etcd/server/v3/lease/leasepb"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/etcdtest"
+	"github.com/etcd-drill/etcd-drill/internal/sys/holes"
+	"github.com/etcd-drill/etcd-drill/internal/sys/userdir"
+)
+
+// TestPowerCuts loses page writes of a real etcd, sometimes starts etcd on what is left, and compares what replay saves with the ledger.
+// E2E_SEEDS selects the seeds, as one number or as FIRST-LAST. A seed determines the damage, but etcd chooses the pages.
+func TestPowerCuts(t *testing.T) {
+	etcdtest.SkipIfShort(t)
+	t.Parallel()
+	from, to, _ := strings.Cut(cmp.Or(os.Getenv("E2E_SEEDS"), "1-10"), "-")
+	first, firstErr := strconv.ParseUint(from, 10, 32)
+	last, lastErr := strconv.ParseUint(cmp.Or(to, from), 10, 32)
+	if firstErr != nil || lastErr != nil || first > last {
+		t.Fatal("E2E_SEEDS must be a number or a range, for example 1-100")
+	}
+	recording := recordPages(t)
+	var mutex sync.Mutex
+	outcomes := map[string]map[string]int{}
+	t.Run("seed", func(t *testing.T) {
+		for seed := first; seed <= last; seed++ {
+			t.Run(fmt.Sprint(seed), func(t *testing.T) {
+				t.Parallel()
+				trial := newCutTrial(t, recording, seed)
+				outcome := trial.recover()
+				mutex.Lock()
+				defer mutex.Unlock()
+				if outcomes[trial.situation] == nil {
+					outcomes[trial.situation] = map[string]int{}
+				}
+				outcomes[trial.situation][outcome]++
+			})
+		}
+	})
+	t.Log(outcomes)
+	ordinary := outcomes[ordinaryCut]
+	full := ordinary[inFull] + ordinary[asItIs]
+	total := full + ordinary[withHoles] + ordinary[refused]
+	if total >= 50 && full*100 < total*85 || total >= 5 && full == 0 { // a few seeds say little about the share
+		t.Errorf("%d of %d files were recovered in full, want 85%%", full, total)
+	}
+}
+
+// The first situation, and the outcomes of a trial.
+const (
+	ordinaryCut = "outside a compaction"
+
+	asItIs    = "usable as it is"
+	inFull    = "recovered in full"
+	withHoles = "recovered with holes"
+	refused   = "refused"
+)
+
+// cutTrial is a member after a power cut.
+type cutTrial struct {
+	t         *testing.T
+	dir       string
+	situation string
+	// ledger has the acknowledged requests that are in the WAL.
+	ledger writeLedger
+	// whole also has those that the WAL has lost.
+	whole writeLedger
+	// hasServed is set if etcd has acknowledged requests on the corrupt file.
+	hasServed bool
+}
+
+func newCutTrial(t *testing.T, r *pageRecording, seed uint64) *cutTrial {
+	random := rand.New(rand.NewPCG(seed, 0))
+	duringCompaction := seed%5 == 0
+	cut := r.drawPowerCut(random, duringCompaction)
+	walStep := cut.last
+	if random.IntN(5) == 0 { // the WAL has lost its end too
+		walStep = cut.first + random.IntN(cut.last-cut.first+1)
+	}
+	c := &cutTrial{t: t, situation: ordinaryCut, ledger: r.ledger[:r.steps[walStep].acknowledged]}
+	c.whole = r.ledger[:r.steps[cut.last].acknowledged]
+	c.dir = r.writeMember(t, r.damage(random, cut), walStep)
+	if duringCompaction {
+		c.situation = "during a compaction"
+	}
+	if seed%4 == 3 {
+		c.restart(random)
+	}
+	t.Logf("%s, WAL up to step %d, %s", cut, walStep, c.situation)
+	return c
+}
+
+// restart starts etcd on the files, as a service manager would. If it runs, clients may use it.
+func (c *cutTrial) restart(random *rand.Rand) {
+	m := startSoleMember(c.t, c.dir)
+	defer m.stop(syscall.SIGTERM)
+	if c.situation = "after a failed start"; m.hasExited() {
+		return
+	}
+	w := newCutWorkload(c.t, random, c.ledger)
+	if c.situation = "after a start"; random.IntN(3) == 0 || w.tryConnect(m) != nil {
+		return
+	}
+	for range 1 + random.IntN(30) {
+		if w.write() != nil {
+			break
+		}
+	}
+	c.situation = "after serving clients"
+	c.ledger = w.ledger
+	c.hasServed = true
+}
+
+// replay runs the command. The output file must exist exactly if it succeeds.
+func (c *cutTrial) replay(args ...string) (result replayResult) {
+	t := c.t
+	output := filepath.Join(filepath.Dir(c.dir), "recovered.db")
+	if etcd := os.Getenv(damageEtcdEnv); etcd != "" {
+		args = append(args, "--etcd", etcd)
+	}
+	command := program(t, append([]string{"replay", c.dir, "--save", output, "-w", "json"}, args...)...)
+	command.Env = append(command.Env, userdir.StateVariable+"="+t.TempDir())
+	var stderr bytes.Buffer
+	command.Stderr = &stderr
+	text, _ := command.Output() // the exit code is checked below
+	_, statErr := os.Stat(output)
+	want := 1
+	if statErr == nil {
+		want = 0
+	}
+	if err := json.Unmarshal(text, &result); err != nil || command.ProcessState.ExitCode() != want {
+		t.Fatalf("got %v, want exit code %d\n%s%s", command.ProcessState, want, text, &stderr)
+	}
+	return result
+}
+
+// recover follows what replay prints, and checks the result.
+func (c *cutTrial) recover() (outcome string) {
+	t := c.t
+	path := filepath.Join(c.dir, "member/snap/db")
+	before, err := os.ReadFile(path)
+	succeed(t, err)
+	result := c.replay()
+	if result.File != "" && len(result.MissingRevisions) > 0 {
+		t.Error("a result with holes was saved without the flag")
+	}
+	if len(result.Remedies) > 0 && strings.Contains(result.Remedies[0].Command, "--allow-missing-keys") {
+		if result = c.replay("--allow-missing-keys"); result.File == "" || result.Complete {
+			t.Fatalf("the printed command gives %+v", result)
+		}
+	}
+	if after, err := os.ReadFile(path); err != nil || !bytes.Equal(before, after) {
+		t.Errorf("the corrupt file has changed (%v)", err)
+	}
+	if result.File == "" {
+		t.Log("refused: ", result.Error)
+		return refused
+	}
+	t.Logf("revision %d, base %d, holes %v, %d in doubt, %q", result.Revision, result.BaseRevision, result.MissingRevisions, result.InDoubt,
+		result.Doubt)
+	c.compare(result)
+	switch {
+	case len(result.MissingRevisions) > 0:
+		return withHoles
+	case result.Salvaged:
+		return inFull
+	}
+	return asItIs
+}
+
+// compare checks a saved file against the ledger.
+func (c *cutTrial) compare(result replayResult) {
+	t := c.t
+	got, want := readSnapshotState(t, result.File), c.ledger.state(0)
+	// A database can be ahead of a WAL that has lost its end, and a result with holes can leave out the last entries.
+	isAhead := !result.Salvaged && result.BaseRevision >= want.revision && len(c.whole) > len(c.ledger) && !c.hasServed
+	if isAhead {
+		want = c.whole.state(result.Revision)
+	} else if result.InDoubt > 0 {
+		want = c.ledger.state(result.Revision)
+	}
+	if result.Revision != want.revision {
+		t.Fatalf("got revision %d, want %d", result.Revision, want.revision)
+	}
+	hasHoles := len(result.MissingRevisions) > 0
+	for key, k := range want.keys {
+		saved, exists := got.keys[key]
+		isAnnounced := slices.ContainsFunc(result.MissingRevisions, func(r holes.Range) bool { return r.From <= k.modified && k.modified <= r.To })
+		if hasHoles || c.hasServed { // a lost key that is written again starts at version 1
+			saved.created, saved.version = k.created, k.version
+		}
+		if exists && saved != k {
+			t.Errorf("%s has a wrong state from revision %d, want that of revision %d", key, saved.modified, k.modified)
+		} else if !exists && !isAnnounced {
+			t.Errorf("%s from revision %d is missing", key, k.modified)
+		}
+	}
+	for key, k := range got.keys {
+		if _, exists := want.keys[key]; !exists {
+			t.Errorf("%s from revision %d is back", key, k.modified)
+		}
+		if k.lease != 0 && got.ttls[k.lease] == 0 {
+			t.Errorf("the lease of %s is missing", key)
+		}
+	}
+	if isAhead || result.InDoubt > 0 { // the revision does not show which leases and roles to expect
+		return
+	}
+	hasLostLeases := slices.ContainsFunc(result.Warnings, func(warning string) bool { return strings.Contains(warning, "leases is lost") })
+	if !hasLostLeases && !maps.Equal(got.ttls, want.ttls) {
+		t.Errorf("got the leases %v, want %v", got.ttls, want.ttls)
+	}
+	if !slices.Equal(got.roles, slices.Sorted(slices.Values(want.roles))) {
+		t.Errorf("got the roles %v, want %v", got.roles, want.roles)
+	}
+}
+
+func readSnapshotState(t *testing.T, path string) *ledgerState {
+	db, err := bolt.Open(path, 0o600, &bolt.Options{ReadOnly: true})
+	succeed(t, err)
+	defer db.Close() //nolint:errcheck // read-only
+	s := writeLedger{}.state(0)
+	succeed(t, db.View(func(tx *bolt.Tx) error {
+		succeed(t, tx.Bucket([]byte("lease")).ForEach(func(_, value []byte) error {
+			var lease leasepb.Lease
+			err := proto.Unmarshal(value, &lease)
+			s.ttls[lease.GetID()] = lease.GetTTL()
+			return err
+		}))
+		succeed(t, tx.Bucket([]byte("authRoles")).ForEach(func(name, _ []byte) error { s.roles = append(s.roles, string(name)); return nil }))
+		return tx.Bucket([]byte("key")).ForEach(func(revision, value []byte) error {
+			var kv mvccpb.KeyValue
+			err := proto.Unmarshal(value, &kv)
+			s.keys[string(kv.Key)] = ledgerKey{
+				value: string(kv.Value), created: kv.CreateRevision, modified: kv.ModRevision, version: kv.Version, lease: kv.Lease,
+			}
+			if isTombstone := len(revision) == 18; isTombstone {
+				delete(s.keys, string(kv.Key))
+			}
+			return err
+		})
+	}))
+	return s
+}
