@@ -30,6 +30,10 @@ type shared struct {
 	seen      map[string]int
 }
 
+func newShared(t *testing.T, policy backupdir.Policy) *shared {
+	return &shared{t: t, dir: memoryDir(t), policy: policy, series: map[backupdir.Source]*series{}, seen: map[string]int{}}
+}
+
 // saved is what the oracle knows about a snapshot. The length of its file identifies it, and size is what it takes on the simulated disk.
 type saved struct {
 	world       string

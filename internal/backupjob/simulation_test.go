@@ -290,6 +290,7 @@ func (w *world) upload(_ context.Context, file string) error {
 // runJob runs the real job. A kill runs no code except for releasing the lock.
 func (w *world) runJob() (result report.Job, err error) {
 	j := &job{system: w, Config: Config{Dir: w.dir, Policy: w.policy, Upload: "upload", Timeout: time.Hour}}
+	j.Options.Folder = w.dir
 	w.job = j
 	defer func() {
 		w.job = nil
@@ -363,7 +364,7 @@ func (w *world) runHour() {
 // simulate runs hourly jobs, and returns how often each situation occurred. Now and then, a neighbor that has a different cluster with the
 // same ID uses the directory too.
 func simulate(t *testing.T, seed uint64, policy backupdir.Policy, hours int) map[string]int {
-	s := &shared{t: t, dir: memoryDir(t), policy: policy, series: map[backupdir.Source]*series{}, seen: map[string]int{}}
+	s := newShared(t, policy)
 	w := newWorld(s, "main", seed)
 	neighbor := newWorld(s, "neighbor", seed)
 	for w.hour < hours {
@@ -402,5 +403,28 @@ func TestYearOfHourlyJobs(t *testing.T) {
 func TestJobsWithoutPolicyDeleteNothingAndLeaveTheReserve(t *testing.T) {
 	if seen := simulate(t, 2, backupdir.Policy{}, 100); seen["room only to save"] == 0 || seen["no room"] == 0 {
 		t.Errorf("the disk never filled up: %v", seen)
+	}
+}
+
+func TestAdviceNamesOnlyFilesThatRemain(t *testing.T) {
+	w := newWorld(newShared(t, backupdir.Policy{Last: 2}), "main", 1)
+	for _, killStep := range []string{"", "", "", "saved", ""} {
+		w.killStep = killStep
+		result, err := w.runJob()
+		w.checkNamedFiles(result, err)
+		if hasRoom := w.taken == 0; !hasRoom && killStep == "" && !fileName.MatchString(fmt.Sprint(err)) {
+			t.Errorf("the error names no file: %v", err)
+		}
+		w.taken = w.capacity() - w.needed() + w.verifyBytes()/2 // leaves room only to save
+		w.clock = w.clock.Add(time.Hour)
+	}
+}
+
+func TestYoungWALKeepsItsSpace(t *testing.T) {
+	w := newWorld(newShared(t, backupdir.Policy{}), "main", 1)
+	w.wipe()
+	w.taken = w.capacity() - w.walGrowth("") - 128<<20
+	if result, err := w.runJob(); !errors.Is(err, diskspace.ErrLow) || len(w.files()) > 0 {
+		t.Errorf("got %+v and %v", result, err)
 	}
 }
