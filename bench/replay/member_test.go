@@ -37,15 +37,22 @@ type member struct {
 	dir       string
 	clientURL string
 	peerURL   string
+	keys      uint64
 	revision  int64 // after the last entry
 }
 
 func newMember(b *testing.B, size string) *member {
 	bytes, err := humanize.ParseBytes(size)
 	check(b, err)
-	m := &member{dir: b.TempDir(), revision: 1}
-	m.program, err = filepath.Abs(*binary)
+	m := newEmptyMember(b)
+	m.appendPuts(b, int(bytes) / *valueSize)
+	return m
+}
+
+func newEmptyMember(b *testing.B) *member {
+	program, err := filepath.Abs(*binary)
 	check(b, err)
+	m := &member{program: program, dir: b.TempDir(), keys: keys, revision: 1}
 	check(b, release.Linked{Program: m.program}.Install(m.dir))
 	for _, url := range []*string{&m.clientURL, &m.peerURL} {
 		address, err := loopback.FreeAddress(b.Context())
@@ -53,7 +60,6 @@ func newMember(b *testing.B, size string) *member {
 		*url = "http://" + address
 	}
 	m.saveSnapshot(b, "data", "backup.db")
-	m.appendPuts(b, int(bytes) / *valueSize)
 	return m
 }
 
@@ -132,7 +138,7 @@ func (m *member) appendPuts(b *testing.B, puts int) {
 	value := make([]byte, *valueSize)
 	for range puts {
 		_, _ = random.Read(value) // it cannot fail
-		add(&pb.InternalRaftRequest{Put: &pb.PutRequest{Key: fmt.Appendf(nil, "/key/%d", random.Uint64()%keys), Value: value}})
+		add(&pb.InternalRaftRequest{Put: &pb.PutRequest{Key: fmt.Appendf(nil, "/key/%d", random.Uint64()%m.keys), Value: value}})
 		if m.revision++; m.revision%compactInterval == 0 {
 			add(&pb.InternalRaftRequest{Compaction: &pb.CompactionRequest{Revision: m.revision - compactInterval/2}})
 		}

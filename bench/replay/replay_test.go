@@ -16,10 +16,11 @@ import (
 )
 
 var (
-	timeSize   = flag.String("size", "300MB", "size of the WAL with which the time is measured")
-	memorySize = flag.String("memory-size", "3GB", "size of the WAL with which the memory is measured")
-	valueSize  = flag.Int("value-size", 1024, "size of each value in bytes")
-	binary     = flag.String("binary", "../../build/etcd-drill", "path to etcd-drill")
+	timeSize     = flag.String("size", "300MB", "size of the WAL with which the time is measured")
+	memorySize   = flag.String("memory-size", "3GB", "size of the WAL with which the memory is measured")
+	databaseSize = flag.String("database-size", "1GiB", "size of the corrupt database")
+	valueSize    = flag.Int("value-size", 1024, "size of each value in bytes")
+	binary       = flag.String("binary", "../../build/etcd-drill", "path to etcd-drill")
 )
 
 // BenchmarkReplayAgainstEtcd reports how many times as long a replay takes as its unavoidable steps: etcdutl restores the backup, etcd
