@@ -203,7 +203,9 @@ func (c *cutTrial) compare(result replayResult) {
 	hasHoles := len(result.MissingRevisions) > 0
 	for key, k := range want.keys {
 		saved, exists := got.keys[key]
-		isAnnounced := slices.ContainsFunc(result.MissingRevisions, func(r holes.Range) bool { return r.From <= k.modified && k.modified <= r.To })
+		isAnnounced := slices.ContainsFunc(result.MissingRevisions, func(r holes.Range) bool {
+			return r.From <= k.modified && k.modified <= r.To
+		})
 		if hasHoles || c.hasServed { // a lost key that is written again starts at version 1
 			saved.created, saved.version = k.created, k.version
 		}

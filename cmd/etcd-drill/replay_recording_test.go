@@ -89,7 +89,8 @@ func startSoleMember(t *testing.T, dataDir string, flags ...string) *soleMember 
 // login returns a client for a user whose password is the name, or for nobody.
 func (m *soleMember) login(user string) (*clientv3.Client, error) {
 	return clientv3.New(clientv3.Config{
-		Endpoints: []string{m.url}, Username: user, Password: user, DialTimeout: 10 * time.Second, MaxCallSendMsgSize: 1 << 24, Logger: zap.NewNop(),
+		Endpoints: []string{m.url}, Username: user, Password: user, Logger: zap.NewNop(),
+		DialTimeout: 10 * time.Second, MaxCallSendMsgSize: 1 << 24,
 	})
 }
 
@@ -164,7 +165,8 @@ func recordPages(t *testing.T) *pageRecording {
 	w.run(700, func(isCompaction bool) {
 		current := r.readDatabase(t)
 		r.readWAL(t)
-		step := recordedStep{pages: changedPages(previous, current), walBytes: len(r.wal), acknowledged: len(w.ledger), isCompaction: isCompaction}
+		step := recordedStep{pages: changedPages(previous, current), walBytes: len(r.wal), acknowledged: len(w.ledger)}
+		step.isCompaction = isCompaction
 		r.steps = append(r.steps, step)
 		previous = current
 	})

@@ -16,8 +16,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// A database without a checksum can pass bbolt's check although it has lost writes. Before one becomes the base, its keys are checked against
-// the entries that it claims to contain.
+// A database without a checksum can pass bbolt's check although it has lost writes. Before one becomes the base, its keys are checked
+// against the entries that it claims to contain.
 
 // needsAudit reports whether nothing vouches for the base's keys yet.
 func (b *base) needsAudit() bool {

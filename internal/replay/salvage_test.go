@@ -209,7 +209,8 @@ func TestDeletedKeyDoesNotComeBack(t *testing.T) {
 func TestRejectedRequestsAreNoObjection(t *testing.T) {
 	t.Parallel()
 	withoutLease := &pb.InternalRaftRequest{Put: &pb.PutRequest{Key: []byte("old7"), Value: []byte("rejected"), Lease: 1}}
-	l := aged().swap("old5", 6, "conflict").large("new", 3).compact(33).swap("old6", 0, "exists").request(withoutLease, deleteRequest("x", "y"))
+	l := aged().swap("old5", 6, "conflict").large("new", 3).compact(33).swap("old6", 0, "exists")
+	l = l.request(withoutLease, deleteRequest("x", "y"))
 	result, err := replayed(t, Options{}, purged(t, l, l))
 	if err != nil || result.Salvaged || !result.Complete || result.BaseRevision != 34 {
 		t.Errorf("got %+v and %v, want a complete result from the database as it is", result, err)
@@ -229,5 +230,19 @@ func TestTinyDatabaseIsAuditedToo(t *testing.T) {
 	}))
 	if result, err := replayed(t, Options{}, dir); !errors.Is(err, recovery.ErrInconsistent) {
 		t.Errorf("got %+v and %v, want an objection", result, err)
+	}
+}
+
+// Without a compaction, a hole may hide a tombstone, unless no key is older than the hole.
+func TestHoleInAClusterThatNeverCompacts(t *testing.T) {
+	t.Parallel()
+	l := soleVoter().large("old", 15).request(deleteRequest("old7", "")).large("more", 15).large("new", 5)
+	o := Options{AllowMissingKeys: true}
+	result, err := replayed(t, o, zeroLeaves(t, purged(t, l, l), 2))
+	if err != nil || len(result.MissingRevisions) != 1 || result.Revision != 37 || strings.Contains(keysIn(t, result.File), "old7") {
+		t.Errorf("got %+v and %v, want all but the first keys", result, err)
+	}
+	if _, err := replayed(t, o, zeroLeaves(t, purged(t, l, l), 17)); !errors.Is(err, salvage.ErrUnproven) {
+		t.Errorf("got %v without the tombstone's page, want no proof", err)
 	}
 }

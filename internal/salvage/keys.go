@@ -89,7 +89,7 @@ func (e *evidence) otherRecords(d *draft) iter.Seq[dbpages.Record] {
 	}
 }
 
-// hasOlderKey reports whether a page has a key that precedes the draft, and whose absence nothing explains. The draft may then be a subtree.
+// hasOlderKey reports whether a page has a key that precedes the draft, and whose absence nothing explains. It may then be a subtree.
 func (e *evidence) hasOlderKey(d *draft, k *keyspace) bool {
 	older := map[uint64]bool{}
 	deleted := map[uint64]bool{}
@@ -133,7 +133,8 @@ func (e *evidence) checkUnloggedCompaction(d *draft, k *keyspace) error {
 	}
 	mayPrecedeCompaction := newestIn(d.tree) <= e.marks.atOrBefore(e.compacted.index).revision
 	if k.isUncompactedAt(e.compacted.revision) || hasInnerHole && mayPrecedeCompaction {
-		return unproven("the compaction at revision %d was interrupted, and the WAL does not reach back to the previous one", e.compacted.revision)
+		return unproven("the compaction at revision %d was interrupted, and the WAL does not reach back to the previous one",
+			e.compacted.revision)
 	}
 	return nil
 }

@@ -38,7 +38,9 @@ func Describe(ranges []Range) string {
 	return fmt.Sprintf("the keys that were last written at %s %s are missing", noun, english.WordSeries(words, "and"))
 }
 
-func recordPath(stateDir, sha256 string) string { return filepath.Join(stateDir, "holes", sha256+".json") }
+func recordPath(stateDir, sha256 string) string {
+	return filepath.Join(stateDir, "holes", sha256+".json")
+}
 
 // Record atomically stores the holes of the snapshot with a hexadecimal digest.
 func Record(stateDir, sha256 string, ranges []Range) error {
