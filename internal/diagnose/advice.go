@@ -92,6 +92,12 @@ func (c cluster) unknown() (string, []Step) {
 		return "No member list could be read, so the cluster's state is unknown.", append(reasons, remedy)
 	case c.view.partial && !c.members.local().is(Unchecked):
 		return c.recoverWithoutList()
+	case c.formerMember != 0:
+		return fmt.Sprintf("The files belong to member %s, which is not in the member list.", c.formerMember), []Step{{
+			Text: "If it has been removed, make sure that the cluster is healthy, and move the directory named member aside. Then run " +
+				"`etcdctl member add NAME --peer-urls URL --learner` on a healthy member, start etcd with the settings that it prints, and run " +
+				"diagnose again with the members' client URLs.",
+		}}
 	case len(c.members.in(Unchecked)) > 0:
 		return c.describeFiles()
 	case len(unreachable) > 0:

@@ -62,7 +62,7 @@ func Run(ctx context.Context, o Options) Diagnosis {
 		c := facts.cluster()
 		facts.Hashes = readHashes(ctx, o, c)
 		if c.Host != nil {
-			facts.Host.Data.Holds.Forked = c.hasForked(ctx, o)
+			facts.Host.Data.Holds.Forked, facts.Host.Data.Holds.SharedWith = c.compareHistory(ctx, o)
 		}
 	}
 	return Decide(facts)
@@ -132,22 +132,26 @@ func (f *Facts) addRevisions(ctx context.Context, o Options) {
 	}
 }
 
-// hasForked compares some of the cluster's keys with the database of the stopped member on this host. IDs do not prove a common history,
-// because members that restart without their data get the same IDs again.
-func (c cluster) hasForked(ctx context.Context, o Options) bool {
-	serving := c.members.in(Serving).voters().where(Member.responds)
+// compareHistory compares some of a running member's keys with the database of the stopped member on this host. IDs do not prove a common
+// history, because members that restart without their data get the same IDs again. Both results are zero if no key could be compared.
+func (c cluster) compareHistory(ctx context.Context, o Options) (hasForked bool, sharedWith identity.MemberID) {
+	mayHaveShrunk := func(m Member) bool { return m.runsAlone() && m.response.Cluster == c.Host.Data.Cluster }
+	candidates := slices.Concat(c.members.in(Serving).voters(), c.members.where(mayHaveShrunk)).where(Member.responds)
 	holds := c.Host.Data.Holds
-	if len(serving) == 0 || !holds.Database || holds.Revision <= 1 {
-		return false
+	if len(candidates) == 0 || !holds.Database || holds.Revision <= 1 {
+		return false, 0
 	}
-	sighting := serving[0].response.Sighting
-	o.Credentials.ReadData(ctx, &sighting, []string{serving[0].ClientURL})
+	sighting := candidates[0].response.Sighting
+	o.Credentials.ReadData(ctx, &sighting, []string{candidates[0].ClientURL})
 	unchanged := slices.DeleteFunc(sighting.Sample, func(put offline.Put) bool { return put.Revision > holds.Revision })
 	if len(unchanged) == 0 {
-		return false
+		return false, 0
 	}
 	contains, err := offline.Contains(ctx, o.Worker, c.Host.layout().DB(), unchanged)
-	return err == nil && !contains
+	if err != nil || !contains {
+		return err == nil && candidates[0].is(Serving), 0
+	}
+	return false, identity.MemberID(sighting.Self.ID)
 }
 
 // addGuesses adds the responses from guessed peer URLs, if they come from a larger cluster that lists the member on this host.

@@ -141,11 +141,11 @@ func (c cluster) mayOverlookSurvivor(condition Condition) bool {
 // mayHaveFoundImpostor reports whether this host's settings lead only to a cluster of one, which may be a member that has restarted empty.
 func (c cluster) mayHaveFoundImpostor() bool {
 	local := c.members.local()
-	if !local.is(Removed) || len(c.view.list) != 1 {
+	if !local.is(Removed) || len(c.view.list) != 1 || !c.view.running {
 		return false
 	}
 	isChosen := len(c.URLs) > 0 || c.isDeclaredLost(local) || c.Host.Data.JoinsAs != ""
-	return !isChosen
+	return !isChosen && !c.Host.wasRemovedFrom(c.view)
 }
 
 // hostCondition returns the problem on this host that must be fixed before anything else, or "".

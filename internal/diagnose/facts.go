@@ -132,4 +132,6 @@ type Holdings struct {
 	Remains bool
 	// Forked is set if the members with quorum have a write from before Revision that the database lacks.
 	Forked bool
+	// SharedWith is a running member whose writes up to Revision were found in the database, or 0.
+	SharedWith identity.MemberID
 }

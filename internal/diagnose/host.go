@@ -96,7 +96,7 @@ func examineHost(ctx context.Context, o Options) (Host, func() *Host) {
 		settings, _ := problems()
 		complete.Problems = slices.Concat(settings, complete.Problems)
 		complete.Failure, _ = failure()
-		return complete.withOwnEntry()
+		return complete.withOwnEntry(o.URLs)
 	}
 }
 
@@ -123,15 +123,17 @@ func (h Host) verify(ctx context.Context, o Options) Host {
 	return h
 }
 
-// withOwnEntry takes the name and the addresses of a member without settings from its files.
-func (h Host) withOwnEntry() *Host {
+// withOwnEntry takes the name and the addresses of a member without settings from its files. Files without a WAL have no member ID.
+// If no running cluster is specified and they list one member, they are taken for a copy of that cluster.
+func (h Host) withOwnEntry(clientURLs []string) *Host {
 	if !h.FilesOnly {
 		return &h
 	}
 	h.Name = h.Data.JoinsAt.Name
 	h.PeerURLs = h.Data.JoinsAt.PeerURLs
+	isAnonymous := h.Data.Member == 0 && h.Data.JoinsAs == "" && len(clientURLs) == 0
 	for _, entry := range h.Data.List {
-		if entry.ID == uint64(h.Data.Member) || len(h.Data.List) == 1 && h.Data.JoinsAs == "" {
+		if entry.ID == uint64(h.Data.Member) || isAnonymous && len(h.Data.List) == 1 {
 			h.Name = cmp.Or(entry.Name, h.Name)
 			h.PeerURLs = entry.PeerURLs
 		}

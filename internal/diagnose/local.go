@@ -66,6 +66,9 @@ func (c *cluster) addHost() {
 	case !c.wasMember() || !h.canJoin():
 		c.hasOtherFiles = h.FilesOnly || len(c.URLs) == 0 && h.DataDir != ""
 		c.hasUnnamedFiles = h.isUnnamed()
+		if c.hasOtherFiles && h.isMissingFrom(c.view) {
+			c.formerMember = h.Data.Member
+		}
 		c.Host = nil
 	case own.Err == nil && !viewOf(own).agrees(c.view):
 		c.members = append(c.members, c.outsider(h.Name, h.PeerURLs, own))
@@ -125,20 +128,22 @@ func (c cluster) respondsAt(m Member, peerURLs []string) bool {
 	return isClusterOfOne && m.is(Serving) && viewOf(r).agrees(c.view)
 }
 
-// findHost returns the index of the member on this host, or -1.
+// findHost returns the index of the member on this host, or -1. An entry with this host's peer URL comes first, because the files may have
+// been copied from a different member; stateOfData then compares the IDs.
 func (c cluster) findHost() int {
 	h := c.Host
 	own := c.ownView()
 	isOwnCluster := own.agrees(c.view)
 	// Only one of the members that were started with the same defaults can be in the list.
 	isElsewhere := func(m Member) bool { return !isOwnCluster && m.is(Serving) }
-	hasOwnID := func(m Member) bool { return m.ID != 0 && (m.ID == h.Data.Member || m.ID == own.status().Member) }
+	hasOwnID := func(m Member) bool { return m.ID != 0 && (m.ID == h.Data.Member || m.ID == own.owner()) }
 	respondsHere := func(m Member) bool { return m.responds() && slices.Contains(h.ClientURLs, m.ClientURL) }
+	mayUseName := c.meansHost() && !h.isMissingFrom(c.view)
 	for _, matches := range []func(Member) bool{
 		func(m Member) bool { return overlap(m.PeerURLs, h.PeerURLs) },
 		func(m Member) bool { return isOwnCluster && own.cluster == c.view.cluster && hasOwnID(m) },
 		func(m Member) bool { return len(c.URLs) == 0 && own.running && respondsHere(m) },
-		func(m Member) bool { return c.meansHost() && m.Name == h.Name && !m.running },
+		func(m Member) bool { return mayUseName && m.Name == h.Name && !m.running },
 		func(Member) bool { return c.view.partial && len(h.Configured) == 0 },
 	} {
 		if i := slices.IndexFunc(c.members, func(m Member) bool { return matches(m) && !isElsewhere(m) }); i >= 0 {

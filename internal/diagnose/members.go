@@ -35,6 +35,8 @@ type cluster struct {
 	hasOtherFiles bool
 	// hasUnnamedFiles is set in addition if that is only because the files do not identify their member.
 	hasUnnamedFiles bool
+	// formerMember is the ID in such files if they have this cluster's ID, and otherwise 0.
+	formerMember identity.MemberID
 }
 
 // cluster assigns a state to each member.
@@ -42,7 +44,7 @@ func (f Facts) cluster() cluster {
 	c := cluster{Facts: f, occupiedURLs: f.occupied()}
 	if len(c.occupiedURLs) > 0 {
 		own := viewOf(f.responseOf(f.Host.PeerURLs, f.Host.ClientURLs))
-		name := fetch.Listed(own.status().List, own.status().Member).GetName()
+		name := fetch.Listed(own.status().List, own.owner()).GetName()
 		c.hasStray = f.Host.Data.HasWAL || name != "" && name != f.Host.Name
 	}
 	if c.hasStray {

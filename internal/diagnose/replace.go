@@ -118,7 +118,7 @@ func (c cluster) planJoin(local Member) joining {
 			continue
 		}
 		name := c.wordFor(m) // etcd ignores the other members' names, as long as they differ
-		if strings.Contains(name, "=") {
+		if strings.Contains(name, "=") || name == c.Host.Name {
 			name = m.ID.String()
 		}
 		for _, url := range m.PeerURLs {

@@ -78,13 +78,22 @@ func (v view) hasOtherID(other view) bool {
 // hasList reports whether the view has a member list. A learner does not serve its list.
 func (v view) hasList() bool { return len(v.list) > 0 && !v.partial }
 
+// owner returns the member that has given the view, or 0. The files of a removed member may list only a different member, but such a
+// member does not keep running.
+func (v view) owner() identity.MemberID {
+	if v.self == 0 && v.running && len(v.list) == 1 {
+		return identity.MemberID(v.list[0].ID)
+	}
+	return identity.MemberID(v.self)
+}
+
 // status returns the members of the view in the form in which package fetch compares them.
 func (v view) status() fetch.MemberStatus {
 	status := fetch.MemberStatus{Member: identity.MemberID(v.self), Leader: v.leader}
 	for _, entry := range v.list {
 		status.List = append(status.List, &pb.Member{ID: entry.ID, Name: entry.Name, ClientURLs: entry.ClientURLs})
 	}
-	if len(v.list) == 1 {
+	if len(v.list) == 1 { // only the lists are compared
 		status.Member = identity.MemberID(v.list[0].ID)
 	}
 	return status
@@ -124,11 +133,35 @@ func (f Facts) views() (views []view) {
 	if d := f.Host.Data; f.Host.isUnused() && (d.Damage != "" || !d.HasDB) {
 		return views
 	}
-	stored := f.Host.stored()
-	if !slices.ContainsFunc(views, func(v view) bool { return v.quorum && (len(v.list) > 1 || f.Host.Data.JoinsAs != "") }) {
-		views = append(views, stored)
+	if !slices.ContainsFunc(views, f.Host.isSupersededBy) {
+		views = append(views, f.Host.stored())
 	}
 	return views
+}
+
+// isSupersededBy reports whether a running member's list replaces the one in the files. A cluster of one may have restarted empty.
+func (h Host) isSupersededBy(v view) bool {
+	isTrusted := len(v.list) > 1 || h.Data.JoinsAs != "" || h.wasRemovedFrom(v)
+	return v.quorum && isTrusted
+}
+
+// wasRemovedFrom reports whether a cluster of one continues the history in the files, and has removed their member.
+func (h Host) wasRemovedFrom(v view) bool {
+	holds := h.Data.Holds
+	if !h.isMissingFrom(v) || len(v.list) != 1 || holds.Index == 0 {
+		return false
+	}
+	remaining := identity.MemberID(v.list[0].ID)
+	isAsFar := v.revision >= holds.Revision && v.applied >= holds.Index && !holds.Forked
+	// A member that restarts empty and alone derives the cluster ID from its own ID (genID in etcd's membership package).
+	mayHaveRestarted := v.cluster == identity.ComputeClusterID([]identity.MemberID{remaining})
+	return isAsFar && (!mayHaveRestarted || holds.SharedWith == remaining)
+}
+
+// isMissingFrom reports whether the WAL has the cluster's ID, but a member ID that the cluster does not list.
+func (h Host) isMissingFrom(v view) bool {
+	isSameCluster := h.Data.Member != 0 && h.Data.Cluster == v.cluster
+	return isSameCluster && v.hasList() && !v.lists(uint64(h.Data.Member))
 }
 
 // reference returns the view that describes the user's cluster. If the members form several clusters and the user has not chosen one, that
