@@ -84,9 +84,7 @@ func (f *Facts) explore(ctx context.Context, o Options, examined func() *Host) {
 	} else if len(list) == 0 && f.Host != nil {
 		f.addGuesses(ctx, o, f.Host.peerURLsAt(f.URLs))
 	}
-	if !f.cluster().members.hasQuorum() {
-		f.addRevisions(ctx, o)
-	}
+	f.addRevisions(ctx, o)
 }
 
 // addresses returns the URLs at which to start looking for members.
@@ -117,7 +115,11 @@ func (f *Facts) addResponses(responses map[string]probe.Response) {
 // addRevisions reads the revisions of the members that respond only at their peer URLs, as a member does until it has seen a leader.
 func (f *Facts) addRevisions(ctx context.Context, o Options) {
 	var waiting []probe.Response
-	for _, m := range f.cluster().members {
+	list := f.cluster().members
+	if list.hasQuorum() {
+		list = list.in(Separate)
+	}
+	for _, m := range list {
 		if r := f.responseAt(m.PeerURLs); r.Err == nil && !m.responds() && !m.needsLogin {
 			waiting = append(waiting, r)
 		}

@@ -120,6 +120,9 @@ func (m Member) is(states ...State) bool { return slices.Contains(states, m.Stat
 // runsAlone reports whether the member runs as a separate cluster of one.
 func (m Member) runsAlone() bool { return m.is(Separate) && m.ownSize == 1 }
 
+// hasMisjoined reports whether the member was added, but has then been started as a new cluster.
+func (m Member) hasMisjoined() bool { return m.is(NotStarted) && m.running }
+
 func (m Member) votes() bool { return !m.Learner && !m.unlisted }
 
 // responds reports whether the member has identified itself at its client URL.

@@ -54,7 +54,7 @@ func (c *cluster) addHost() {
 			m.Name = h.Name
 			m.nameless = false
 		}
-		if h.hasSeenFiles() && m.is(Down, Silent, NotStarted, Unreachable, Unchecked) {
+		if h.hasSeenFiles() && !m.hasMisjoined() && m.is(Down, Silent, NotStarted, Unreachable, Unchecked) {
 			m.State, m.Detail = c.stateOfData(*m)
 			m.Revision = h.Data.Holds.Revision
 		}
@@ -173,7 +173,8 @@ func (c *cluster) stateOfData(m Member) (state State, detail string) {
 	case !d.HasWAL:
 		return NoData, "it has no WAL"
 	case isOther:
-		c.isSplit = c.isSplit || d.Cluster != c.view.cluster && len(d.List) > 1
+		isOtherCluster := d.Cluster != c.view.cluster && len(d.List) > 1 && !c.Host.hasStartedEmpty()
+		c.isSplit = c.isSplit || isOtherCluster
 		return NoData, fmt.Sprintf("its data belongs to member %s of cluster %s", d.Member, cmp.Or(d.Cluster, c.view.cluster))
 	case c.hasSeparateFiles():
 		return NoData, "its data belongs to a separate cluster of one member"
@@ -232,7 +233,7 @@ func (c cluster) hasOwnFiles() bool {
 	case !local.Local || !c.Host.hasSeenFiles() || c.Host.hasStartedEmpty():
 		return false
 	case c.Host.Data.Locked:
-		return !local.is(Separate, NoData)
+		return !local.is(Separate, NoData, NotStarted)
 	case c.members.hasQuorum(): // the files matter only if the user prefers them to the cluster
 		return c.Host.Data.Holds.Writes
 	case c.hasSeparateFiles(), c.view.partial && c.Host.isUnused():

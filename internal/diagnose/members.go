@@ -105,12 +105,17 @@ func (c *cluster) observe(entry probe.Listed) Member {
 	m.needsLogin = client.NeedsLogin || errors.Is(client.Err, fetch.ErrLogin)
 	m.running = seen.Err == nil || m.needsLogin
 	m.answersPeers = peer.Err == nil && viewOf(peer).agrees(c.view) || isRejection(peer.Err)
+	isSeparate := seen.Err == nil && !viewOf(seen).agrees(c.view)
+	mayBeEmpty := isSeparate || !c.view.quorum // otherwise, the leader is about to reach it
 	switch {
-	case seen.Err == nil && !viewOf(seen).agrees(c.view):
-		c.setSeparate(&m, seen)
-	case hasStartedEmpty(seen) && !m.unstarted && !c.view.quorum:
+	case hasStartedEmpty(seen) && m.unstarted && isSeparate:
+		m.State = NotStarted
+		m.Detail = "it was started as a new cluster, which has never had quorum"
+	case hasStartedEmpty(seen) && !m.unstarted && mayBeEmpty:
 		m.State = NoData
 		m.Detail = "it has started without its data"
+	case isSeparate:
+		c.setSeparate(&m, seen)
 	case hasExpired(client.Err), isRejection(client.Err) && c.acceptsCredentials(func(r probe.Response) string { return r.ClientURL }):
 		m.State = Rejected
 		m.Detail = reason(client.Err)
@@ -141,7 +146,7 @@ func (c *cluster) setSeparate(m *Member, seen probe.Response) {
 	m.State = Separate
 	m.Detail = fmt.Sprintf("it runs in cluster %s, which lists %s", seen.Cluster, count(len(seen.List), "member"))
 	m.ownSize = len(seen.List)
-	c.isSplit = c.isSplit || len(seen.List) > 1
+	c.isSplit = c.isSplit || len(seen.List) > 1 && !hasStartedEmpty(seen)
 }
 
 // outsider returns a server that this host's settings count as a member, although it runs in a different cluster.

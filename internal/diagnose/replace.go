@@ -256,9 +256,13 @@ func (c cluster) finishJoin() (string, []Step) {
 // startNew advises on members that were added but have never joined.
 func (c cluster) startNew() (string, []Step) {
 	unstarted := c.members.in(NotStarted)
-	summary := fmt.Sprintf("%s added to the cluster, but never started.", subject(unstarted, "was", "were"))
+	mistake := "never started"
+	if len(unstarted.where(Member.hasMisjoined)) == len(unstarted) {
+		mistake = "started as a new cluster instead of joining"
+	}
+	summary := fmt.Sprintf("%s added to the cluster, but %s.", subject(unstarted, "was", "were"), mistake)
 	if !c.members.hasQuorum() {
-		summary = fmt.Sprintf("The cluster has no quorum, and %s added but never started.", subject(unstarted, "was", "were"))
+		summary = fmt.Sprintf("The cluster has no quorum, and %s added but %s.", subject(unstarted, "was", "were"), mistake)
 	}
 	if local := unstarted.local(); local.Local && c.Host.DataDir != "" {
 		return summary, c.join(local)
