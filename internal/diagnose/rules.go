@@ -118,9 +118,12 @@ func (c cluster) requireSource(e effect) []Step {
 	}
 	others := c.members.remote().voters()
 	hidden := others.in(Serving, NoQuorum).where(func(m Member) bool { return !m.answersPeers })
+	if c.isOutsidePeerNetwork() {
+		isShared := slices.ContainsFunc(c.ownPeerURLs(), probe.IsLoopback)
+		hidden = hidden.where(func(m Member) bool { return len(c.unlinked(m).voters()) > 0 || hasLoopbackURL(m) && !isShared })
+	}
 	isRunning := c.members.local().running
 	corrupt := others.in(Corrupt).where(func(m Member) bool { return m.Leader || !isRunning })
-	isLoopback := func(m Member) bool { return slices.ContainsFunc(m.PeerURLs, probe.IsLoopback) }
 	switch own := c.ownPeerURLs(); {
 	case len(hidden) > 0:
 		return append([]Step{{Text: fmt.Sprintf("%s could not join, because %s not respond at the peer URL in the member list. Either that "+
@@ -128,7 +131,7 @@ func (c cluster) requireSource(e effect) []Step {
 	case len(corrupt) > 0:
 		return append([]Step{{Text: fmt.Sprintf("Replace %s first, so that no new member copies its data.", corrupt[0].Name)}},
 			c.goTo(corrupt[:1])...)
-	case c.Host.HasAllSettings && !overlap(own, c.Host.PeerURLs), slices.ContainsFunc(own, probe.IsLoopback) && !others.has(isLoopback):
+	case c.Host.HasAllSettings && !overlap(own, c.Host.PeerURLs), slices.ContainsFunc(own, probe.IsLoopback) && !others.has(hasLoopbackURL):
 		return []Step{{Text: fmt.Sprintf("%s could not join, because it advertises %s. Set --initial-advertise-peer-urls to an address that "+
 			"the other members can reach, and run this command again.", c.Host.Name, commas(c.Host.PeerURLs))}}
 	case c.Host.Distribution != nil:
@@ -138,6 +141,15 @@ func (c cluster) requireSource(e effect) []Step {
 	}
 	return nil
 }
+
+// isOutsidePeerNetwork reports whether this host may not be on the members' network, as a Docker host is not. Only the members' own
+// connections then show whether their peer URLs work.
+func (c cluster) isOutsidePeerNetwork() bool {
+	runsMember := c.Host != nil && c.Host.HasAllSettings
+	return !runsMember && !c.members.has(func(m Member) bool { return m.answersPeers })
+}
+
+func hasLoopbackURL(m Member) bool { return slices.ContainsFunc(m.PeerURLs, probe.IsLoopback) }
 
 // requireHistory is rule 2.
 func (c cluster) requireHistory(e effect) []Step {
