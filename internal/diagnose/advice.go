@@ -180,10 +180,10 @@ func (c cluster) bringBack() (string, []Step) {
 	}
 	switch local.State { //nolint:exhaustive // other states need no restart
 	case Stopped:
-		steps = append(steps, c.control("start", c.describeStopped()+" Start it.", c.Host.Commands.Start))
+		steps = append(steps, c.start("start", c.describeStopped()+" Start it."))
 	case Hung:
-		steps = append(steps, c.control("start", local.Name+" has locked its data, but does not respond. Unless its log shows that it is "+
-			"still starting, restart it; this loses nothing.", c.Host.Commands.Stop, c.Host.Commands.Start))
+		steps = append(steps, c.start("start", local.Name+" has locked its data, but does not respond. Unless its log shows that it is "+
+			"still starting, restart it; this loses nothing.", c.Host.Commands.Stop))
 	}
 	if local.is(Stopped, Hung) {
 		steps = append(steps, Step{
@@ -221,8 +221,7 @@ func (c cluster) fixCertificates() (string, []Step) {
 	if len(c.problems(node.ProblemCertificate, node.ProblemClient)) == 0 {
 		var steps []Step
 		if local := rejected.local(); local.Local {
-			steps = []Step{c.control("restart", "Correct the certificates of "+local.Name+", and restart it.",
-				c.Host.Commands.Stop, c.Host.Commands.Start)}
+			steps = []Step{c.start("restart", "Correct the certificates of "+local.Name+", and restart it.", c.Host.Commands.Stop)}
 		}
 		return fmt.Sprintf("%s expired or mismatched certificates.", subject(rejected, "has", "have")) + noRestore,
 			append(steps, c.goTo(rejected.remote())...)
@@ -237,11 +236,13 @@ func (c cluster) fixCertificates() (string, []Step) {
 			steps = append(steps, Step{Text: p.Text + "."})
 		}
 	}
-	restart := c.control("restart", "Then restart etcd.", c.Host.Commands.Stop, c.Host.Commands.Start)
-	if len(renewals) > 0 {
-		restart = c.control("renew", "Renew the expired certificates, and restart etcd and the API server. kubeadm's other certificates "+
-			"usually expire at the same time; see `kubeadm certs check-expiration`.",
-			renewals, c.Host.Commands.Stop, c.Host.Commands.Start)
+	restart := c.start("restart", "Then restart etcd.", c.Host.Commands.Stop)
+	const others = " kubeadm's other certificates usually expire at the same time; see `kubeadm certs check-expiration`."
+	switch {
+	case len(renewals) > 0 && c.mayStart():
+		restart = c.start("renew", "Renew the expired certificates, and restart etcd and the API server."+others, renewals, c.Host.Commands.Stop)
+	case len(renewals) > 0:
+		steps = append(steps, c.control("renew-only", "Renew the expired certificates."+others, renewals))
 	}
 	return "The member on this host has expired or unusable certificates." + noRestore, append(steps, restart, c.again())
 }

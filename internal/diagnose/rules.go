@@ -1,6 +1,7 @@
 package diagnose
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"fmt"
 	"slices"
@@ -20,6 +21,7 @@ import (
 //  3. A cluster is restored only when every voter and learner is accounted for, and from all files on hand.
 //  4. A cluster is healthy only if it is the one that this host's data and settings describe.
 //  5. A script checks these rules again before its first change.
+//  6. A member without usable data is started only to join a cluster.
 
 // effect is what a step's commands do.
 type effect struct {
@@ -37,11 +39,13 @@ type effect struct {
 	// joins is set if the member on this host is stopped, its data is set aside, and it is started as a new member.
 	joins    bool
 	restores bool
+	// starts is set if the member on this host is started on its files as they are.
+	starts bool
 }
 
 // vet returns the steps up to the first one that breaks a rule, followed by what the user must find out or decide instead.
 func (c cluster) vet(proposed []Step) (steps []Step) {
-	rules := []func(effect) []Step{c.requireLogin, c.requireHistory, c.requireQuorum, c.requireSource, c.requireAllMembers}
+	rules := []func(effect) []Step{c.requireLogin, c.requireHistory, c.requireQuorum, c.requireSource, c.requireAllMembers, c.requireData}
 	for _, step := range proposed {
 		for _, rule := range rules {
 			instead := rule(step.effect)
@@ -188,6 +192,22 @@ func (c cluster) requireAllMembers(e effect) []Step {
 // unaccounted returns the members that may have data that is not on this host.
 func (c cluster) unaccounted() members {
 	return c.members.remote().where(func(m Member) bool { return !m.isLost() && !c.hasArchiveOf(m) })
+}
+
+// requireData is rule 6.
+func (c cluster) requireData(e effect) []Step {
+	if !e.starts || c.mayStart() {
+		return nil
+	}
+	return []Step{{Text: fmt.Sprintf("Do not start %s. It has no usable data of this cluster, and could start an empty one.",
+		cmp.Or(c.Host.Name, "etcd"))}, c.again()}
+}
+
+// mayStart reports whether nothing shows that the member on this host lacks its data.
+func (c cluster) mayStart() bool {
+	d := c.Host.Data
+	isUnusable := c.Host.isAtRest() && (!d.HasWAL || d.Damage != "")
+	return !isUnusable && !c.members.local().isLost()
 }
 
 // contradiction is rule 4. It returns the condition of a working cluster that is not the one that this host describes, or "". A server in

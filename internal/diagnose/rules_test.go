@@ -42,6 +42,8 @@ type world struct {
 	Archived []int
 	// Configured is the number of members in this host's --initial-cluster.
 	Configured int
+	// HasExpired is set if the certificates on this host have expired.
+	HasExpired bool
 }
 
 func drawWorld(random *rand.Rand) (w world) {
@@ -66,6 +68,7 @@ func drawWorld(random *rand.Rand) (w world) {
 			w.Archived = append(w.Archived, id)
 		}
 	}
+	w.HasExpired = random.IntN(10) == 0
 	return w
 }
 
@@ -109,6 +112,9 @@ func (w world) facts() Facts {
 	f.Host.Data.List = w.list()
 	for id := 1; id <= w.Configured; id++ {
 		f.Host.Configured = append(f.Host.Configured, configured(id)...)
+	}
+	if w.HasExpired {
+		expired(f)
 	}
 	for _, id := range w.Archived {
 		f.Archives = append(f.Archives, fmt.Sprintf("etcd-files-%d-member.tar.gz", id))
@@ -168,7 +174,10 @@ func (w world) brokenRule(d Diagnosis) string {
 		needsPromotion := addsLearner && (w.Learner != 1 || own == isRemoved)
 		hasOwnHistory := own == runsAlone || own == stopsAlone || own == stopsWithNewData
 		hasHistory := own == works || own == stops || own == losesDatabase || own == losesWAL || own == isOccupied
+		isEmpty := own == isWiped || own == isRemoved || own == neverStarts
 		switch {
+		case isEmpty && strings.Contains(step.Script, "start-etcd") && !strings.Contains(step.Text, "-state=existing"):
+			return "6: the member starts without data"
 		case (adds || len(removed) > 0) && w.hasQuorum() && 2*working <= all:
 			return "1: the change costs the cluster its quorum"
 		case needsPromotion && (w.Learner > 1 && !slices.Contains(removed, w.Learner) || w.Version == "3.5.16") && w.hasQuorum():

@@ -28,6 +28,13 @@ func (c cluster) control(action, text string, parts ...[]string) Step {
 	return Step{Text: text, commands: slices.Concat(parts...), effect: effect{action: action, target: c.Host.DataDir, isLocal: true}}
 }
 
+// start is like control, but ends by starting the member on this host.
+func (c cluster) start(action, text string, before ...[]string) Step {
+	step := c.control(action, text, append(before, c.Host.Commands.Start)...)
+	step.effect.starts = true
+	return step
+}
+
 // request returns a step that sends requests to the voters that have quorum.
 func (c cluster) request(action, target, text string, commands ...string) Step {
 	return Step{Text: text, commands: commands, effect: effect{action: action, target: target, contacts: c.members.in(Serving).voters()}}
