@@ -1,13 +1,14 @@
 package datadir
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"slices"
+	"strconv"
+	"strings"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -159,14 +160,20 @@ func (s *lockSet) evictWaiter(ctx context.Context, db string) error {
 	})
 }
 
-// IsVisiblyLocked reports whether the kernel lists a lock on the member's database. Unlike CheckUnlocked, it does not open the file. It
-// misses a lock that is held in a different PID namespace, and works only on Linux.
-func IsVisiblyLocked(layout Layout) bool {
+// VisibleLock reports whether the kernel lists a lock on the member's database, and which process has taken it. pid is not positive if
+// that is unknown. Unlike CheckUnlocked, it does not open the file. It misses a lock that is held in a different PID namespace, and works
+// only on Linux.
+func VisibleLock(layout Layout) (pid int, isLocked bool) {
 	var stat unix.Stat_t
 	if unix.Stat(layout.DB(), &stat) != nil {
-		return false
+		return 0, false
 	}
 	locks, _ := os.ReadFile("/proc/locks") // without it, no lock is visible
 	device := uint64(stat.Dev)             //nolint:unconvert // its type depends on the system
-	return bytes.Contains(locks, fmt.Appendf(nil, " %02x:%02x:%d ", unix.Major(device), unix.Minor(device), stat.Ino))
+	// The holder precedes any waiting process; see proc_locks(5).
+	before, _, isLocked := strings.Cut(string(locks), fmt.Sprintf(" %02x:%02x:%d ", unix.Major(device), unix.Minor(device), stat.Ino))
+	if isLocked {
+		pid, _ = strconv.Atoi(before[strings.LastIndex(before, " ")+1:]) // it then remains unknown
+	}
+	return pid, isLocked
 }

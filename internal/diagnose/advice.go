@@ -178,19 +178,8 @@ func (c cluster) bringBack() (string, []Step) {
 	if local.isLost() && !c.members.hasQuorum() { // the cluster may have to be restored
 		steps = c.archive()
 	}
-	switch local.State { //nolint:exhaustive // other states need no restart
-	case Stopped:
-		steps = append(steps, c.start("start", c.describeStopped()+" Start it."))
-	case Hung:
-		steps = append(steps, c.start("start", local.Name+" has locked its data, but does not respond. Unless its log shows that it is "+
-			"still starting, restart it; this loses nothing.", c.Host.Commands.Stop))
-	}
 	if local.is(Stopped, Hung) {
-		steps = append(steps, Step{
-			Text:        "If it fails again, read its log" + c.logCommand() + ". If the log blames its data:",
-			Script:      c.diagnoseHere(members{local}),
-			Alternative: true,
-		}, c.again())
+		steps = append(steps, c.restartSteps()...)
 	}
 	unseen := missing.in(Down, Silent)
 	if len(unseen) == 0 {

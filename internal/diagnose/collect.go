@@ -37,7 +37,7 @@ type Options struct {
 	Distribution *Distribution
 	// Repeat is restore.Repeat. It may be nil.
 	Repeat func(datadir.Job) (identity.ClusterID, []string)
-	// SkipHashes omits the comparison of the members' data.
+	// SkipHashes omits the comparison of the members' data, and the observation of slow disks.
 	SkipHashes bool
 }
 
@@ -64,6 +64,7 @@ func Run(ctx context.Context, o Options) Diagnosis {
 		if c.Host != nil {
 			facts.Host.Data.Holds.Forked, facts.Host.Data.Holds.SharedWith = c.compareHistory(ctx, o)
 		}
+		facts.LaterHistories = watchSyncs(ctx, o, c.members)
 	}
 	return Decide(facts)
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/internal/node"
 	"github.com/etcd-drill/etcd-drill/internal/probe"
+	"github.com/etcd-drill/etcd-drill/internal/sys/metrics"
 )
 
 // Facts is everything that a diagnosis is based on.
@@ -15,6 +16,8 @@ type Facts struct {
 	Responses map[string]probe.Response
 	// Hashes holds the members' hashes of one revision range, by member ID. It lacks the members that could not be compared.
 	Hashes map[identity.MemberID]uint32
+	// LaterHistories holds a second reading of the counters of the members that have had slow syncs.
+	LaterHistories map[identity.MemberID]metrics.History
 	// Host is nil if there is no member on this host.
 	Host *Host
 	// Archives holds the names of the recent archives of members' files in the current directory.
@@ -57,7 +60,8 @@ type Host struct {
 	// Distribution is nil unless one manages this etcd.
 	Distribution *Distribution
 	Problems     []node.Problem
-	// Version is that of the installed etcd, and Failure its last fatal message. They are read only if etcd is not running.
+	Supervisor   node.Supervisor
+	// Version is that of the installed etcd, and Failure comes from its log. They are read only if etcd is not running.
 	Version string
 	Failure node.Failure
 	Data    Data
@@ -82,8 +86,9 @@ const (
 type Data struct {
 	// Err is why the files could not be examined.
 	Err error
-	// Locked is set if etcd is running. The database has then not been read.
+	// Locked is set if etcd is running, or if a different process has locked the database. The database has then not been read.
 	Locked bool
+	Holder Process
 	HasDB  bool
 	HasWAL bool
 	// Unfinished is set if a restore or an undo has been interrupted.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -55,12 +56,17 @@ func findArchives(now time.Time) []string {
 // member's disk has stalled, this process could not exit.
 func lookAtMember(ctx context.Context, o Options, layout datadir.Layout) (d Data) {
 	running := lookAtPeerURLs(ctx, o)
-	if !running.Locked || !datadir.IsVisiblyLocked(layout) {
+	pid, isVisiblyLocked := datadir.VisibleLock(layout)
+	if !running.Locked || !isVisiblyLocked {
 		d = lookAtData(ctx, layout, o.Worker)
 	}
-	mayBeLocked := d.Locked || d.Err != nil || datadir.IsVisiblyLocked(layout)
+	mayBeLocked := d.Locked || d.Err != nil || isVisiblyLocked
 	if running.Locked && mayBeLocked {
 		d = running
+	}
+	if d.Locked && pid > 0 {
+		name, _ := os.ReadFile(fmt.Sprintf("/proc/%d/comm", pid)) // the process may have exited; its arguments may have secrets
+		d.Holder = Process{PID: pid, Name: strings.TrimSpace(string(name))}
 	}
 	for _, dir := range []string{layout.DataDir, layout.WALDir} {
 		var fs unix.Statfs_t

@@ -84,6 +84,7 @@ func examineHost(ctx context.Context, o Options) (Host, func() *Host) {
 		}
 		return f
 	})
+	supervisor := Begin(ctx, func() node.Supervisor { return m.Supervisor(ctx) })
 	verified := Begin(ctx, func() Host { return h.verify(ctx, o) })
 	return h, func() *Host {
 		complete, ok := verified()
@@ -96,6 +97,7 @@ func examineHost(ctx context.Context, o Options) (Host, func() *Host) {
 		settings, _ := problems()
 		complete.Problems = slices.Concat(settings, complete.Problems)
 		complete.Failure, _ = failure()
+		complete.Supervisor, _ = supervisor()
 		return complete.withOwnEntry(o.URLs)
 	}
 }

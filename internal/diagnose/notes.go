@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io/fs"
 	"slices"
-	"time"
 
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
@@ -32,7 +31,7 @@ func (c cluster) notes(condition Condition) (notes []string) {
 	add := func(format string, args ...any) { notes = append(notes, fmt.Sprintf(format, args...)) }
 	local := c.members.local()
 	if c.Host != nil {
-		notes = c.hostNotes()
+		notes = append(c.stopNotes(), c.hostNotes()...)
 	}
 	if condition == Healthy && c.view.revision == 1 {
 		add("The cluster has never accepted a write. If it should have data, it has started on an empty data directory.")
@@ -64,7 +63,7 @@ func (c cluster) notes(condition Condition) (notes []string) {
 			add("%s is at a higher revision than the cluster, so it may have the data that you want to keep.", m.Name)
 		}
 	}
-	return notes
+	return append(notes, c.performanceNotes()...)
 }
 
 // hostNotes returns the evidence on this host.
@@ -72,11 +71,7 @@ func (c cluster) hostNotes() (notes []string) {
 	h := c.Host
 	local := c.members.local()
 	if failure := h.Failure; failure.Message != "" && !local.is(Serving) {
-		when := ""
-		if !failure.Time.IsZero() {
-			when = " at " + failure.Time.UTC().Format(time.RFC3339)
-		}
-		notes = append(notes, fmt.Sprintf("etcd's last fatal message%s was: %s", when, failure.Message))
+		notes = append(notes, fmt.Sprintf("etcd's last fatal message%s was: %s", at(failure.Time), failure.Message))
 	}
 	if c.hasMoved() && !c.needsUpdate() {
 		notes = append(notes, fmt.Sprintf("The member list has %s as the peer URL of %s, but its settings have %s.",

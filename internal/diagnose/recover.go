@@ -115,7 +115,7 @@ func (c cluster) hasArchiveOf(m Member) bool {
 func (c cluster) restoreSteps(text string) []Step {
 	step := c.restoreFromFiles(text)
 	if len(c.Host.Commands.Stop) == 0 && c.Host.Data.Locked {
-		return []Step{{Text: "Stop etcd on this host.", effect: effect{restores: true}}, c.again()}
+		return []Step{{Text: c.stopByHand(), effect: effect{restores: true}}, c.again()}
 	}
 	clients := []string{report.StopLockHolders, report.StartLastLeaderFirst}
 	if c.User != "" || c.members.has(func(m Member) bool { return m.needsLogin }) {

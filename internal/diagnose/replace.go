@@ -141,7 +141,7 @@ func (c cluster) join(local Member) []Step {
 	}
 	steps := c.saveSnapshots(members{local})
 	if len(h.Commands.Stop) == 0 && h.Data.Locked {
-		step.Text = "Stop etcd on this host."
+		step.Text = c.stopByHand()
 		return append(steps, step, c.again())
 	}
 	step.Text = c.describeJoin(local, j)

@@ -57,6 +57,8 @@ func (m Member) serviceCommands() Commands {
 	switch {
 	case m.Manifest != "":
 		return m.podCommands()
+	case m.distribution != "":
+		return Commands{Log: m.supervisor().Logs[0]}
 	case m.Startup != nil && m.Startup.Unit != nil:
 		unit := m.Startup.Unit
 		return Commands{
@@ -73,7 +75,7 @@ func (m Member) serviceCommands() Commands {
 // podCommands returns commands that do what StaticPods does, for etcd and kube-apiserver. The API server must discard its cache, and while
 // it runs without etcd, the kubelet waits for its responses instead of starting pods.
 func (m Member) podCommands() Commands {
-	c := Commands{Log: "tail -n 50 /var/log/pods/kube-system_etcd-*/etcd/*.log"}
+	c := Commands{Log: podLogCommand}
 	pods := &StaticPods{dir: m.ManifestDir}
 	all, _ := pods.manifests() // Discover has read them
 	parked := filepath.Join(pods.StoppedDir(), filepath.Base(m.Manifest))

@@ -35,6 +35,7 @@ func (e *DistributionError) Member() (Member, bool) {
 	values[flagDataDir] = dir
 	m := values.member()
 	m.Startup = startup
+	m.distribution = e.Distribution
 	m.host = host{root: filepath.Join("/", e.root)}
 	tlsDir := filepath.Join(server, "tls", "etcd")
 	if client, ok := certificatesIn(tlsDir, "server-ca", "client"); ok {

@@ -21,33 +21,37 @@ const (
 	maxPodLogBytes = 1 << 20
 )
 
-// Failure is a message with which etcd has exited.
+// Failure is what etcd's log says about its exits.
 type Failure struct {
-	// Time is zero if the log does not show it.
+	// Exit describes the last run, which may be later than the message.
+	Exit exitcause.Exit
+	// Time is that of the message. It is zero if the log does not show it.
 	Time time.Time
 	// Message is one line. It comes from a log, so it must be escaped before it is printed.
 	Message string
 }
 
-// LastFailure returns etcd's last fatal message from the unit's journal or the static pod's logs. It returns the zero value if there is
+// LastFailure returns etcd's last fatal message from the unit's journal or the static pod's logs. The message is empty if there is
 // none, if the log cannot be read, or if etcd has been ready to serve clients since.
 func (m Member) LastFailure(ctx context.Context) Failure {
 	var log string
 	switch {
-	case m.Manifest != "":
+	case m.Manifest != "" || m.distribution == "rke2":
 		log = m.host.podLog()
+	case m.distribution != "":
+		log = journal(ctx, m.supervisor().Unit)
 	case m.Startup != nil && m.Startup.Unit != nil:
-		log = m.Startup.Unit.journal(ctx)
+		log = journal(ctx, m.Startup.Unit.Name)
 	}
 	at, message := exitcause.LastFailure(log)
-	return Failure{Time: at, Message: message}
+	return Failure{Exit: exitcause.LastExit(log), Time: at, Message: message}
 }
 
-// journal returns the end of the unit's journal.
-func (u *Unit) journal(ctx context.Context) string {
+// journal returns the end of a unit's journal.
+func journal(ctx context.Context, unit string) string {
 	ctx, cancel := context.WithTimeout(ctx, journalTimeout)
 	defer cancel()
-	command := exec.CommandContext(ctx, "journalctl", "--unit="+u.Name, "--lines="+journalLines, "--output=short-iso", "--all", "--no-pager")
+	command := exec.CommandContext(ctx, "journalctl", "--unit="+unit, "--lines="+journalLines, "--output=short-iso", "--all", "--no-pager")
 	command.Stdin = strings.NewReader("") // the default would need /dev/null
 	command.WaitDelay = time.Second
 	output, err := command.Output()

@@ -52,6 +52,7 @@ type Member struct {
 	Startup *Startup
 
 	host         host
+	distribution string     // "k3s" or "rke2" if one of them runs the member
 	typedDataDir bool       // DataDir was not taken from a unit
 	otherUnits   []*Startup // the units that run etcd on a different data directory
 	unitsErr     error      // why the units could not be listed

@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"github.com/etcd-drill/etcd-drill/harness/identity"
+	"github.com/etcd-drill/etcd-drill/internal/sys/metrics"
 	"github.com/etcd-drill/etcd-drill/recovery/fetch"
 )
 
@@ -20,6 +21,8 @@ type Response struct {
 	// Status and Links are set only for a client URL. Links holds the peers that the member is connected to, and is nil if they are unknown.
 	Status fetch.MemberStatus
 	Links  map[identity.MemberID]bool
+	// History is the zero value if the member's metrics could not be read.
+	History metrics.History
 }
 
 // Explore contacts the given URLs, and every URL in the member lists that it receives. It returns the responses by URL. Unlike
@@ -107,13 +110,23 @@ func (e *exploration) askClient(ctx context.Context, clientURL string) (r Respon
 	var isShared bool
 	wg.Go(func() { isShared = e.ReadQuorum(ctx, &r.Sighting) })
 	if r.Err == nil {
-		r.Links, _ = member.Links(ctx, r.Status) // etcd may serve its metrics elsewhere
+		if sample, err := e.ReadMetrics(ctx, clientURL); err == nil { // etcd may serve its metrics elsewhere
+			r.Links = metrics.Peers(sample, r.Status.Member)
+			r.History = sample.History()
+		}
 	}
 	wg.Wait()
 	if isShared {
 		return Response{Err: fetch.ErrSeveralMembers, Sighting: Sighting{ClientURL: clientURL, Quorum: true}}
 	}
 	return r
+}
+
+// ReadMetrics returns the metrics of the member at a client URL.
+func (c Credentials) ReadMetrics(ctx context.Context, clientURL string) (metrics.Sample, error) {
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	return metrics.Read(ctx, clientURL, c.Access(clientURL, 0).TLS)
 }
 
 // ErrProxy means that a gRPC proxy responds at a client URL.

@@ -2,6 +2,7 @@ package exitcause
 
 import (
 	"encoding/json"
+	"iter"
 	"regexp"
 	"slices"
 	"strings"
@@ -25,20 +26,7 @@ var (
 // LastFailure returns the last message in etcd's log that explains an exit, as one line. It returns "" if there is none, or if etcd has
 // been ready since. The time is that of the message or of the nearest earlier line, and is zero if there is none.
 func LastFailure(log string) (at time.Time, message string) {
-	var now time.Time
-	var partial string
-	for line := range strings.Lines(log) {
-		stamp, text, isPartial := cutPrefix(strings.TrimRight(line, "\r\n"))
-		if partial += text; isPartial {
-			continue
-		}
-		e := parseEntry(partial)
-		partial = ""
-		for _, candidate := range []string{e.stamp, stamp} { // the prefix wins, because capnslog omits the time zone
-			if parsed := parseTime(candidate); !parsed.IsZero() {
-				now = parsed
-			}
-		}
+	for now, e := range entries(log) {
 		// A logger's panic is followed by the runtime's report, which lacks the details.
 		repeated, isPanic := strings.CutPrefix(e.text, "panic: ")
 		isRepeat := isPanic && !e.isLogged && now.Sub(at) < time.Second && strings.Contains(message, repeated)
@@ -56,6 +44,31 @@ func LastFailure(log string) (at time.Time, message string) {
 		return at, string(runes[:maxMessageRunes]) + "..."
 	}
 	return at, string(runes)
+}
+
+// entries returns the entries of a log. An entry's time is that of the nearest line that has one, or zero.
+func entries(log string) iter.Seq2[time.Time, logEntry] {
+	return func(yield func(time.Time, logEntry) bool) {
+		var now time.Time
+		var partial string
+		for line := range strings.Lines(log) {
+			stamp, text, isPartial := cutPrefix(strings.TrimRight(line, "\r\n"))
+			if partial += text; isPartial {
+				continue
+			}
+			e := parseEntry(partial)
+			e.line = partial
+			partial = ""
+			for _, candidate := range []string{e.stamp, stamp} { // the prefix wins, because capnslog omits the time zone
+				if parsed := parseTime(candidate); !parsed.IsZero() {
+					now = parsed
+				}
+			}
+			if !yield(now, e) {
+				return
+			}
+		}
+	}
 }
 
 // cutPrefix removes what the journal or a container runtime has added to a line. isPartial is set if the next line continues it.
@@ -76,6 +89,7 @@ func cutPrefix(line string) (stamp, text string, isPartial bool) {
 
 // logEntry is a line that etcd has written.
 type logEntry struct {
+	line      string
 	stamp     string
 	text      string
 	isLogged  bool // it comes from etcd's logger
