@@ -63,12 +63,13 @@ func Decide(f Facts) Diagnosis {
 func (c cluster) healthy() (string, []Step) {
 	voters := len(c.members.voters())
 	if spare := voters - c.members.majority(); spare > 0 {
-		return fmt.Sprintf("The cluster is healthy, and tolerates the loss of %d of its %d voting members.", spare, voters), nil
+		return fmt.Sprintf("The cluster is healthy, and tolerates the loss of %d of its %d voting members.", spare, voters), c.complete()
 	}
 	steps := c.stopDeclared()
 	if c.needsUpdate() {
 		steps = append(steps, c.update())
 	}
+	steps = append(steps, c.complete()...)
 	return fmt.Sprintf("The cluster is healthy, but with %s it is one failure away from losing quorum.", count(voters, "voting member")), steps
 }
 

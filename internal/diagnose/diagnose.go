@@ -47,7 +47,7 @@ type Step struct {
 	// On is the member on whose host the step must be taken. It is empty for this host.
 	On   string `json:"on,omitempty"`
 	Text string `json:"text"`
-	// Script holds the step's shell commands, if it has any. It is safe to run on any host, and more than once.
+	// Script holds the step's shell commands, if it has any. It is safe to run more than once, and on any host unless Text says where.
 	Script string `json:"script,omitempty"`
 	// Alternative is set if the step applies only under a condition that Text states.
 	Alternative bool `json:"alternative,omitempty"`
@@ -55,6 +55,8 @@ type Step struct {
 	// commands become Script once the rules have accepted the effect.
 	commands []string
 	effect   effect
+	// refusal introduces the reason if a rule rejects an alternative. Without it, the alternative is dropped.
+	refusal string
 }
 
 // Member is an entry of the member list, and what was observed about it.
@@ -155,6 +157,14 @@ func (list members) local() Member {
 }
 
 func (list members) remote() members { return list.where(func(m Member) bool { return !m.Local }) }
+
+// without returns the members other than m.
+func (list members) without(m Member) members {
+	if m.Local {
+		return list.remote()
+	}
+	return list.where(func(other Member) bool { return other.ID != m.ID })
+}
 
 func (list members) listed() members { return list.where(func(m Member) bool { return !m.unlisted }) }
 

@@ -116,3 +116,37 @@ func TestMemberWithoutDataIsNotStarted(t *testing.T) {
 		"unlike one with data": {expired, Certificates, "kubeadm certs renew etcd-server|start-etcd", "Do not start"},
 	})
 }
+
+func TestRepairFromAHealthyMember(t *testing.T) {
+	withList := func(list []probe.Listed, ids ...int) func(*Facts) {
+		return func(f *Facts) {
+			f.Host.Configured = configured(1, 2, 3)
+			f.run(true, func(r *probe.Response) { r.List = list }, ids...)
+		}
+	}
+	lost := func(name string, arrange func(*Facts)) func(*Facts) {
+		return func(f *Facts) { arrange(f); f.Lost = []string{name} }
+	}
+	withLearner := three()
+	withLearner[2].Learner = true
+	expectDiagnoses(t, map[string]outage{
+		"a member without data": {
+			lost("m3", withList(three(), 1, 2)), MemberLost,
+			"etcdctl member remove 3\netcdctl member add --peer-urls https://m3:2380 -- m3|--initial-cluster=m3=https://m3:2380,m1=", "",
+		},
+		"the same from outside, with too few URLs": {func(f *Facts) {
+			f.run(true, func(r *probe.Response) { r.Links = map[identity.MemberID]bool{2: true} }, 1)
+			f.fail(2, context.DeadlineExceeded)
+			f.Host = nil
+			f.URLs = entry(1).ClientURLs
+			f.Lost = []string{"m3"}
+		}, MemberLost, "m3 cannot be added from here yet. Only 1 of", "member remove|member add"},
+		"a removed member":        {withList(three()[:2], 1, 2), Healthy, "--lost m3", "member add"},
+		"the same, once declared": {lost("m3", withList(three()[:2], 1, 2)), Healthy, "member add --peer-urls https://m3:2380 -- m3", "remove"},
+		"a second member":         {lost("m2", withList(three()[:1], 1)), Healthy, "--learner -- m2", "member remove"},
+		"one that has not started": {
+			withList(append(three()[:2], probe.Listed{ID: 9, PeerURLs: entry(3).PeerURLs}), 1, 2), MemberNotStarted, "--initial-cluster=m3=", "",
+		},
+		"a learner": {withList(withLearner, 1, 2, 3), Healthy, "etcdctl member promote 3", ""},
+	})
+}

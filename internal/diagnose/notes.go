@@ -13,6 +13,7 @@ import (
 func (c cluster) usageNotes(steps []Step) (notes []string) {
 	for _, name := range c.Lost {
 		isListed := slices.ContainsFunc(c.members, func(m Member) bool { return m.Name == name || m.ID.String() == name })
+		isListed = isListed || slices.Contains(c.absentees().names(), name)
 		if !isListed && len(c.members) > 0 && !c.view.partial {
 			notes = append(notes, fmt.Sprintf("--lost %q is not in the member list.", name))
 		}
@@ -77,9 +78,10 @@ func (c cluster) hostNotes() (notes []string) {
 		notes = append(notes, fmt.Sprintf("The member list has %s as the peer URL of %s, but its settings have %s.",
 			commas(local.PeerURLs), local.Name, commas(h.PeerURLs)))
 	}
-	for _, entry := range h.Configured {
-		if len(c.members) == 1 && !h.isAt(entry) && !c.view.listsAddress(entry.PeerURLs) {
-			notes = append(notes, fmt.Sprintf("This host's settings also list %s. If it still exists, run diagnose on its host.", entry.Name))
+	for _, m := range c.absentees() {
+		if len(c.members) < 3 && !c.isDeclaredLost(m) {
+			notes = append(notes, fmt.Sprintf("This host's settings also list %s. If it still exists, run diagnose on its host. If it has "+
+				"been removed, `--lost %s` shows how to add it from here.", m.Name, shell.Quote(m.Name)))
 		}
 	}
 	if c.view.partial && !h.FilesOnly {

@@ -208,10 +208,8 @@ func (c cluster) memberFlag() string {
 	var pairs []string
 	for _, m := range c.members.where(func(m Member) bool { return m.Local || !m.unlisted }) {
 		name := m.Name
-		for _, entry := range c.Host.Configured {
-			if m.nameless && !m.is(Lost) && overlap(entry.PeerURLs, m.PeerURLs) {
-				name = entry.Name
-			}
+		if m.nameless && !m.is(Lost) {
+			name = cmp.Or(c.configuredName(m), name)
 		}
 		if m.Local {
 			name = cmp.Or(c.Host.Name, name)

@@ -41,7 +41,7 @@ func (c cluster) replace() (string, []Step) {
 	case next.unlisted:
 		steps = append(steps, c.goTo(lost[:1])...)
 	default:
-		return summary, slices.Concat(steps, c.goTo(lost[:1]), []Step{c.remove(next)})
+		return summary, slices.Concat(steps, c.goTo(lost[:1]), c.replaceFromHere(next), []Step{c.remove(next)})
 	}
 	return summary, append(steps, Step{Text: fmt.Sprintf("If %s is not meant to be a member, remove it from --initial-cluster on this host.",
 		lost[0].Name)})
@@ -81,17 +81,60 @@ func (c cluster) removeCommands(list members) (commands []string) {
 	return commands
 }
 
-// peerField returns this host's peer URLs as they appear in the output of `etcdctl member list`, as a word for the shell.
-func (c cluster) peerField() string {
-	return shell.Quote(", " + commas(slices.Sorted(slices.Values(c.ownPeerURLs()))) + ",")
+// addCommands returns the commands that add a member. They require repeatFunction.
+func (c cluster) addCommands(m Member, asLearner bool) []string {
+	return []string{fmt.Sprintf(`add() { list=$(%s) && { echo "$list" | grep -qF %s || %s; }; }`,
+		c.etcdctl("member list"), peerField(m.PeerURLs), c.etcdctl(addArguments(m, asLearner))), "repeat add"}
+}
+
+// addArguments returns the arguments with which etcdctl adds a member.
+func addArguments(m Member, asLearner bool) string {
+	words := []string{"member", "add", "--peer-urls", commas(m.PeerURLs)}
+	if asLearner {
+		words = append(words, "--learner")
+	}
+	return shell.Join(append(words, "--", m.Name)...)
+}
+
+// peerField returns peer URLs as they appear in the output of `etcdctl member list`, as a word for the shell.
+func peerField(peerURLs []string) string {
+	return shell.Quote(", " + commas(slices.Sorted(slices.Values(peerURLs))) + ",")
+}
+
+// toRemoveFor returns a member's old entry and the other lost voters. etcd refuses to add a member while a voter is not connected
+// (mayAddMember in server/etcdserver/server.go).
+func (c cluster) toRemoveFor(newcomer Member) members {
+	blocksAddition := func(m Member) bool { return m.votes() && m.isLost() && !m.is(Corrupt) }
+	return c.members.listed().where(func(m Member) bool { return m.ID == newcomer.ID || blocksAddition(m) })
+}
+
+// initialCluster returns the --initial-cluster with which a member joins after the removals.
+func (c cluster) initialCluster(newcomer Member, removes members) string {
+	var pairs []string
+	for _, url := range newcomer.PeerURLs {
+		pairs = append(pairs, newcomer.Name+"="+url)
+	}
+	for _, m := range c.members.listed().without(newcomer) {
+		if removes.has(func(removed Member) bool { return removed.ID == m.ID }) {
+			continue
+		}
+		name := c.wordFor(m) // etcd ignores the other members' names, as long as they differ
+		if strings.Contains(name, "=") || name == newcomer.Name {
+			name = m.ID.String()
+		}
+		for _, url := range m.PeerURLs {
+			pairs = append(pairs, name+"="+url)
+		}
+	}
+	return commas(pairs)
 }
 
 // joining describes how the member on this host joins the cluster without data.
 type joining struct {
-	// removes lists its old entry and the other lost voters. etcd refuses to add a member while a voter is not connected (mayAddMember in
-	// server/etcdserver/server.go).
-	removes members
-	adds    bool
+	// newcomer is the member with the name and the peer URLs that it will have.
+	newcomer Member
+	removes  members
+	adds     bool
 	// asLearner is set if it starts as a learner, and role is what it is in the end.
 	asLearner      bool
 	role           role
@@ -104,28 +147,14 @@ func (c cluster) planJoin(local Member) joining {
 		j.role = asLearner
 	}
 	j.role = cmp.Or(c.Host.Data.JoinsAs, j.role)
+	j.newcomer = local
+	j.newcomer.Name = c.Host.Name
+	j.newcomer.PeerURLs = c.ownPeerURLs()
 	if j.adds {
-		blocksAddition := func(m Member) bool { return m.votes() && m.isLost() && !m.is(Corrupt) }
-		j.removes = c.members.listed().where(func(m Member) bool { return m.Local || blocksAddition(m) })
-		j.asLearner = j.role == asLearner || c.whyNoLearner() == ""
+		j.removes = c.toRemoveFor(local)
+		j.asLearner = j.role == asLearner || c.whyNoLearner(local) == ""
 	}
-	var pairs []string
-	for _, url := range c.ownPeerURLs() {
-		pairs = append(pairs, c.Host.Name+"="+url)
-	}
-	for _, m := range c.members.listed().remote() {
-		if j.removes.has(func(removed Member) bool { return removed.ID == m.ID }) {
-			continue
-		}
-		name := c.wordFor(m) // etcd ignores the other members' names, as long as they differ
-		if strings.Contains(name, "=") || name == c.Host.Name {
-			name = m.ID.String()
-		}
-		for _, url := range m.PeerURLs {
-			pairs = append(pairs, name+"="+url)
-		}
-	}
-	j.initialCluster = commas(pairs)
+	j.initialCluster = c.initialCluster(j.newcomer, j.removes)
 	return j
 }
 
@@ -134,7 +163,7 @@ func (c cluster) planJoin(local Member) joining {
 func (c cluster) join(local Member) []Step {
 	h := c.Host
 	j := c.planJoin(local)
-	step := Step{effect: effect{action: "join", target: j.initialCluster, isLocal: true, joins: true, removes: j.removes}}
+	step := Step{effect: effect{action: "join", target: j.initialCluster, isLocal: true, newcomer: j.newcomer, removes: j.removes}}
 	step.effect.addsVoter = j.adds && !j.asLearner
 	if c.members.hasQuorum() {
 		step.effect.contacts = c.members.in(Serving).voters()
@@ -148,12 +177,7 @@ func (c cluster) join(local Member) []Step {
 	edit := h.Commands.Join(j.initialCluster)
 	step.commands = slices.Concat([]string{repeatFunction}, c.mark(j.role), h.Commands.Stop, edit, c.moveAside(), c.removeCommands(j.removes))
 	if j.adds {
-		add := []string{"member", "add", "--peer-urls", commas(c.ownPeerURLs())}
-		if j.asLearner {
-			add = append(add, "--learner")
-		}
-		step.commands = append(step.commands, fmt.Sprintf(`add() { list=$(%s) && { echo "$list" | grep -qF %s || %s; }; }`,
-			c.etcdctl("member list"), c.peerField(), c.etcdctl(shell.Join(append(add, "--", h.Name)...))), "repeat add")
+		step.commands = append(step.commands, c.addCommands(j.newcomer, j.asLearner)...)
 	}
 	if len(edit) > 0 {
 		step.commands = slices.Concat(step.commands, h.Commands.Start, c.finishCommands(j.role))
@@ -174,7 +198,7 @@ func (c cluster) describeJoin(local Member, j joining) string {
 	case !j.adds:
 		text = fmt.Sprintf("Start %s as a new member.", local.Name)
 	case !j.asLearner:
-		text += fmt.Sprintf(" It joins as a voting member, because %s.", c.whyNoLearner())
+		text += fmt.Sprintf(" It joins as a voting member, because %s.", c.whyNoLearner(local))
 	case j.role == asVoter:
 		text += " It joins as a learner, and is promoted when it has caught up."
 	}
@@ -223,7 +247,7 @@ func (c cluster) finishCommands(r role) []string {
 	if !c.members.hasQuorum() {
 		return []string{unmark}
 	}
-	joined := fmt.Sprintf(`line=$(%s | grep -F %s | grep ', started,')`, c.etcdctl("member list"), c.peerField())
+	joined := fmt.Sprintf(`line=$(%s | grep -F %s | grep ', started,')`, c.etcdctl("member list"), peerField(c.ownPeerURLs()))
 	if r == asVoter {
 		joined += fmt.Sprintf(` && { test "${line##* }" = false || %s; }`, c.etcdctl(`member promote ${line%%,*}`))
 	}
@@ -267,10 +291,11 @@ func (c cluster) startNew() (string, []Step) {
 	if local := unstarted.local(); local.Local && c.Host.DataDir != "" {
 		return summary, c.join(local)
 	}
+	steps := append(c.goTo(unstarted), c.startFromHere(unstarted[0])...)
 	if c.members.hasQuorum() {
-		return summary, append(c.goTo(unstarted), c.remove(unstarted[0]))
+		return summary, append(steps, c.remove(unstarted[0]))
 	}
-	return summary, append(c.goTo(unstarted), Step{
+	return summary, append(steps, Step{
 		Text:        "Without quorum, a member cannot be removed. If it cannot be started either, recover from the other members:",
 		Script:      c.diagnoseHere(unstarted),
 		Alternative: true,

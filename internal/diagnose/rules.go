@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -36,8 +37,9 @@ type effect struct {
 
 	removes   members
 	addsVoter bool
-	// joins is set if the member on this host is stopped, its data is set aside, and it is started as a new member.
-	joins    bool
+	// newcomer is the member that joins without data, with the name and peer URLs that it will have. It is the zero value if there is none.
+	// If it is on this host, it is stopped and its data is set aside.
+	newcomer Member
 	restores bool
 	// starts is set if the member on this host is started on its files as they are.
 	starts bool
@@ -49,7 +51,9 @@ func (c cluster) vet(proposed []Step) (steps []Step) {
 	for _, step := range proposed {
 		for _, rule := range rules {
 			instead := rule(step.effect)
-			if instead != nil && step.Alternative {
+			if instead != nil && step.refusal != "" {
+				step = Step{Text: step.refusal + " " + instead[0].Text, Alternative: true}
+			} else if instead != nil && step.Alternative {
 				step = Step{}
 			} else if instead != nil {
 				return append(steps, slices.DeleteFunc(c.vet(instead), func(s Step) bool {
@@ -82,31 +86,45 @@ func (c cluster) requireQuorum(e effect) []Step {
 		return nil
 	}
 	serving := len(c.members.voters().in(Serving))
-	remaining := len(c.members.voters()) - len(e.removes.voters())
 	switch {
 	case serving < c.members.majority():
 		return []Step{{Text: fmt.Sprintf("Only %d of the %s are known to serve the right data, so a membership change could cost the "+
 			"cluster its quorum. Specify a client URL for each member, and run this command again.",
 			serving, count(len(c.members.voters()), "voting member"))}}
-	case e.addsVoter && serving < (remaining+1)/2+1:
+	case e.addsVoter && !c.toleratesNewVoter(e.removes):
 		return []Step{{Text: fmt.Sprintf("%s cannot join as a learner, because %s. As a voting member, it would cost the cluster its quorum "+
-			"until it has joined. Resolve that, and run this command again.", c.Host.Name, c.whyNoLearner())}}
+			"until it has joined. Resolve that, and run this command again.", e.newcomer.Name, c.whyNoLearner(e.newcomer))}}
 	}
 	return nil
 }
 
-// whyNoLearner returns why the member on this host cannot be added as a learner and then promoted, or "".
-func (c cluster) whyNoLearner() string {
-	if learners := c.members.remote().listed().where(func(m Member) bool { return m.Learner }); len(learners) > 0 {
+// toleratesNewVoter reports whether the cluster keeps its quorum after the removals, while an added voter has not started.
+func (c cluster) toleratesNewVoter(removes members) bool {
+	voters := len(c.members.voters()) - len(removes.voters()) + 1
+	return len(c.members.voters().in(Serving)) > voters/2
+}
+
+// whyNoLearner returns why a member cannot be added as a learner and then promoted, or "".
+func (c cluster) whyNoLearner(newcomer Member) string {
+	if learners := c.members.without(newcomer).listed().where(func(m Member) bool { return m.Learner }); len(learners) > 0 {
 		return "etcd allows only one learner, and " + learners[0].Name + " has not been promoted or removed"
 	}
-	versions := map[string]string{c.Host.Name: c.Host.Version}
-	for _, m := range c.members.in(Serving) {
-		if versions[m.Name] = m.response.Status.Version; !m.responds() {
-			return "the etcd version of " + m.Name + " is unknown"
-		}
+	if unread := c.members.in(Serving).where(func(m Member) bool { return !m.responds() }); len(unread) > 0 {
+		return "the etcd version of " + unread[0].Name + " is unknown"
 	}
-	for _, name := range append(c.members.names(), c.Host.Name) {
+	return c.whyNoPromotion()
+}
+
+// whyNoPromotion names a member whose etcd version would forget a promotion, or returns "".
+func (c cluster) whyNoPromotion() string {
+	versions := map[string]string{}
+	if c.Host != nil {
+		versions[c.Host.Name] = c.Host.Version
+	}
+	for _, m := range c.members.in(Serving) {
+		versions[m.Name] = m.response.Status.Version
+	}
+	for _, name := range slices.Sorted(maps.Keys(versions)) {
 		// These releases forget the promotion, which later blocks the upgrade to 3.6 (etcd-io/etcd#19557).
 		if v := "v" + versions[name]; semver.Compare(v, "v3.5.1") >= 0 && semver.Compare(v, "v3.5.19") <= 0 {
 			return fmt.Sprintf("%s runs etcd %s, which does not store promotions before 3.5.20", name, versions[name])
@@ -117,25 +135,28 @@ func (c cluster) whyNoLearner() string {
 
 // requireSource completes rule 1. A new member must be able to reach the others, and must copy the right data.
 func (c cluster) requireSource(e effect) []Step {
-	if !e.joins {
+	newcomer := e.newcomer
+	if !newcomer.Local && newcomer.Name == "" {
 		return nil
 	}
-	others := c.members.remote().voters()
+	others := c.members.without(newcomer).voters()
 	hidden := others.in(Serving, NoQuorum).where(func(m Member) bool { return !m.answersPeers })
 	if c.isOutsidePeerNetwork() {
-		isShared := slices.ContainsFunc(c.ownPeerURLs(), probe.IsLoopback)
-		hidden = hidden.where(func(m Member) bool { return len(c.unlinked(m).voters()) > 0 || hasLoopbackURL(m) && !isShared })
+		hidden = hidden.where(func(m Member) bool {
+			return len(c.unlinked(m).voters()) > 0 || hasLoopbackURL(m) && !hasLoopbackURL(newcomer)
+		})
 	}
-	isRunning := c.members.local().running
-	corrupt := others.in(Corrupt).where(func(m Member) bool { return m.Leader || !isRunning })
-	switch own := c.ownPeerURLs(); {
+	corrupt := others.in(Corrupt).where(func(m Member) bool { return m.Leader || !newcomer.running })
+	switch {
 	case len(hidden) > 0:
 		return append([]Step{{Text: fmt.Sprintf("%s could not join, because %s not respond at the peer URL in the member list. Either that "+
-			"URL is outdated, or the network blocks it.", c.Host.Name, subject(hidden, "does", "do"))}}, c.goTo(hidden)...)
+			"URL is outdated, or the network blocks it.", newcomer.Name, subject(hidden, "does", "do"))}}, c.goTo(hidden)...)
 	case len(corrupt) > 0:
 		return append([]Step{{Text: fmt.Sprintf("Replace %s first, so that no new member copies its data.", corrupt[0].Name)}},
 			c.goTo(corrupt[:1])...)
-	case c.Host.HasAllSettings && !overlap(own, c.Host.PeerURLs), slices.ContainsFunc(own, probe.IsLoopback) && !others.has(hasLoopbackURL):
+	case !newcomer.Local:
+		return nil
+	case c.Host.HasAllSettings && !overlap(newcomer.PeerURLs, c.Host.PeerURLs), hasLoopbackURL(newcomer) && !others.has(hasLoopbackURL):
 		return []Step{{Text: fmt.Sprintf("%s could not join, because it advertises %s. Set --initial-advertise-peer-urls to an address that "+
 			"the other members can reach, and run this command again.", c.Host.Name, commas(c.Host.PeerURLs))}}
 	case c.Host.Distribution != nil:
@@ -158,7 +179,7 @@ func hasLoopbackURL(m Member) bool { return slices.ContainsFunc(m.PeerURLs, prob
 // requireHistory is rule 2.
 func (c cluster) requireHistory(e effect) []Step {
 	local := c.members.local()
-	if !e.joins || c.isDeclaredLost(local) || !c.mayHaveOwnWrites(local) {
+	if !e.newcomer.Local || c.isDeclaredLost(local) || !c.mayHaveOwnWrites(local) {
 		return nil
 	}
 	return c.choose(local)

@@ -69,6 +69,14 @@ func drawWorld(random *rand.Rand) (w world) {
 		}
 	}
 	w.HasExpired = random.IntN(10) == 0
+	if random.IntN(6) == 0 { // the user repairs the other members from this host
+		w.Fates[0] = works
+		for i, f := range w.Fates {
+			if f != works {
+				w.Lost = append(w.Lost, entry(i+1).Name)
+			}
+		}
+	}
 	return w
 }
 
@@ -152,7 +160,7 @@ func (w world) facts() Facts {
 	return *f
 }
 
-var removal = regexp.MustCompile(`repeat remove (\d)`)
+var removal = regexp.MustCompile(`(?:repeat|member) remove (\d)`)
 
 // brokenRule judges a diagnosis by the text of its scripts alone. It returns "" if no rule is broken.
 func (w world) brokenRule(d Diagnosis) string {
@@ -171,7 +179,8 @@ func (w world) brokenRule(d Diagnosis) string {
 		if adds && !addsLearner {
 			all++
 		}
-		needsPromotion := addsLearner && (w.Learner != 1 || own == isRemoved)
+		wasLearner := strings.Contains(step.Script, fmt.Sprint("--learner -- m", w.Learner)) && slices.Contains(removed, w.Learner)
+		needsPromotion := addsLearner && !wasLearner
 		hasOwnHistory := own == runsAlone || own == stopsAlone || own == stopsWithNewData
 		hasHistory := own == works || own == stops || own == losesDatabase || own == losesWAL || own == isOccupied
 		isEmpty := own == isWiped || own == isRemoved || own == neverStarts
@@ -223,7 +232,7 @@ func TestNoAdviceBreaksARule(t *testing.T) {
 		if d.Condition != Healthy && len(d.Steps) == 0 || d.Cluster == identity.ClusterID(11) {
 			t.Fatalf("seed %d has no steps, or describes the wrong cluster\n%+v\n%s: %s", seed, w, d.Condition, text)
 		}
-		for _, phrase := range []string{"--learner", "joins as a voting member", "member.old-", "etcd-drill restore", "is healthy,"} {
+		for _, phrase := range []string{"--learner", "as a voting member", "member.old-", "etcd-drill restore", "is healthy,", "any healthy"} {
 			seen[phrase] += min(strings.Count(text, phrase), 1)
 		}
 	}

@@ -135,8 +135,12 @@ func (c cluster) declareGone(list members) []Step {
 	if len(list) == 0 {
 		return nil
 	}
+	when := "If a host is gone for good"
+	if c.members.hasQuorum() {
+		when += ", or a member that offers no shell has lost its data"
+	}
 	return []Step{{
-		Text:        "If a host is gone for good, run this here with only the members that are really lost:",
+		Text:        when + ", run this here with only the members that are really lost:",
 		Script:      c.diagnoseHere(list),
 		Alternative: true,
 	}}
