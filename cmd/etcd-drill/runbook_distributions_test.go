@@ -121,7 +121,8 @@ func kubeadmNode(h *testHost) string {
 	h.fake("systemctl", `echo "$@" >>systemctl.log`)
 	h.mustRun(`set -e; mkdir -p kubernetes/manifests; touch running kubernetes/manifests/{kube-apiserver,kube-vip}.yaml
 		printf '  - hostPath:\n      path: %s/data\n' "$PWD" >kubernetes/manifests/etcd.yaml`)
-	return strings.ReplaceAll(h.runbook("backup.db", "--for", "kubeadm"), "=/etc/kubernetes/", "=kubernetes/")
+	inDir := strings.NewReplacer("=/etc/kubernetes/", "=kubernetes/", "=/var/lib/kubelet/", "=var/lib/kubelet/")
+	return inDir.Replace(h.runbook("backup.db", "--for", "kubeadm"))
 }
 
 func TestKubeadmRunbookStopsAndStartsTheStaticPods(t *testing.T) {

@@ -74,6 +74,8 @@ func (m Member) serviceCommands() Commands {
 
 // podCommands returns commands that do what StaticPods does, for etcd and kube-apiserver. The API server must discard its cache, and while
 // it runs without etcd, the kubelet waits for its responses instead of starting pods.
+//
+// The kubeadm runbook has the same procedure. TestNoProcedureStopsEtcdThatTheKubeletCannotStart runs all three.
 func (m Member) podCommands() Commands {
 	c := Commands{Log: podLogCommand}
 	pods := &StaticPods{dir: m.ManifestDir}
@@ -104,9 +106,8 @@ func (m Member) podCommands() Commands {
 		c.Start = []string{fmt.Sprintf("test ! -d %s || { find %[1]s ! -type d -exec mv -t %s {} +; rmdir %[1]s; }",
 			shell.Path(parkedDir), shell.Path(m.ManifestDir))}
 	}
-	const restartKubelet = "systemctl restart kubelet" // see StaticPods.Stop; it also skips the crash loop back-off
-	c.Stop = slices.Concat(c.Stop, []string{restartKubelet}, kill)
-	c.Start = append(c.Start, restartKubelet)
+	c.Stop = slices.Concat(c.Stop, m.host.restartKubeletCommands(), kill)
+	c.Start = append(c.Start, "systemctl restart kubelet") // it skips the crash loop back-off
 	c.join = manifestEdits(m.Manifest, parked)
 	return c
 }
