@@ -79,9 +79,13 @@ func (c cluster) hostNotes() (notes []string) {
 			commas(local.PeerURLs), local.Name, commas(h.PeerURLs)))
 	}
 	for _, m := range c.absentees() {
-		if len(c.members) < 3 && !c.isDeclaredLost(m) {
-			notes = append(notes, fmt.Sprintf("This host's settings also list %s. If it still exists, run diagnose on its host. If it has "+
-				"been removed, `--lost %s` shows how to add it from here.", m.Name, shell.Quote(m.Name)))
+		note := fmt.Sprintf("This host's settings also list %s. If it still exists, run diagnose on its host.", m.Name)
+		switch {
+		case c.isDeclaredLost(m):
+		case local.is(Serving) && len(c.members) < 3 && !c.isManaged():
+			notes = append(notes, fmt.Sprintf("%s If it has been removed, `--lost %s` shows how to add it from here.", note, shell.Quote(m.Name)))
+		case len(c.members) == 1:
+			notes = append(notes, note)
 		}
 	}
 	if c.view.partial && !h.FilesOnly {

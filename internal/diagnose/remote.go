@@ -1,7 +1,6 @@
 package diagnose
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -50,8 +49,8 @@ func (c cluster) replaceFromHere(m Member) []Step {
 
 // howToStart returns the end of a sentence that says how a member that has been added joins the cluster.
 func (c cluster) howToStart(m Member, removes members) string {
-	return fmt.Sprintf("move any old data of %s aside, and start it with `--initial-cluster-state=existing --initial-cluster=%s`.",
-		m.Name, shell.Quote(c.initialCluster(m, removes)))
+	return fmt.Sprintf("move the member's old data aside, and start it with `--initial-cluster-state=existing --initial-cluster=%s`.",
+		shell.Quote(c.initialCluster(m, removes)))
 }
 
 // startFromHere returns the settings for a member on a different host that has been added, but has not joined.
@@ -59,10 +58,15 @@ func (c cluster) startFromHere(m Member) []Step {
 	if c.isManaged() {
 		return nil
 	}
+	placeholder := ""
 	if m.nameless {
-		m.Name = cmp.Or(c.configuredName(m), "NAME")
+		m.Name = c.configuredName(m)
 	}
-	return []Step{{Text: "Without a shell on that host, " + c.howToStart(m, nil), Alternative: true}}
+	if m.Name == "" {
+		m.Name = "NAME"
+		placeholder = " Replace NAME with its name."
+	}
+	return []Step{{Text: "Without a shell on that host, " + c.howToStart(m, nil) + placeholder, Alternative: true}}
 }
 
 // configuredName returns the name that this host's settings have for a member's peer URL, or "".
