@@ -22,7 +22,10 @@ import (
 type faultKind string
 
 const (
+	remove          faultKind = "remove from the cluster"
 	lag             faultKind = "stop before the last writes"
+	misjoin         faultKind = "add again, and start as a new cluster"
+	hidePeers       faultKind = "hide the peer URLs and the unit from the operator, as Docker does"
 	relocate        faultKind = "move to a new address"
 	kill            faultKind = "kill"
 	rollBack        faultKind = "roll the database back"
@@ -38,6 +41,7 @@ const (
 	isolate         faultKind = "isolate"
 )
 
+// faultKinds returns the faults that need no particular cluster. See drawMembershipFault for the others.
 func faultKinds() []faultKind {
 	return []faultKind{
 		lag, relocate, kill, rollBack, ruinDatabase, ruinWAL, wipe, loseHost, forceNewCluster, occupy, restartEmpty, pause, partition, isolate,
@@ -79,7 +83,7 @@ func (p outagePlan) isFair() bool {
 	isRemembered := !p.has(restartEmpty) || p.Formation != withDefaults &&
 		voters(p.victims(lag, rollBack, ruinDatabase, ruinWAL, wipe, loseHost, restartEmpty)) < p.Voters
 	hasProxies := p.has(partition, isolate)
-	return canWrite && isRemembered && len(p.victims(loseHost)) < p.size() &&
+	return canWrite && isRemembered && p.isFairToMembership() && len(p.victims(loseHost)) < p.size() &&
 		(!hasProxies || p.Formation != withDefaults && p.size() > 1 && !p.has(relocate, occupy)) &&
 		(!p.has(relocate) || len(p.victims(relocate)) == 1 && p.Formation != withDefaults) && (!p.has(forceNewCluster) || p.Voters > 1) &&
 		(!p.has(forceNewCluster) || p.Formation != withDefaults)
@@ -120,6 +124,9 @@ func (g *generated) recoverable() int64 {
 
 func (g *generated) injectFaults(ctx context.Context) {
 	GinkgoHelper()
+	for _, i := range g.victims(remove) {
+		g.removeMember(ctx, g.hosts[i])
+	}
 	for _, i := range g.victims(rollBack) {
 		if h := g.hosts[i]; g.files[h] != nil {
 			h.signal(syscall.SIGSTOP)
@@ -133,6 +140,9 @@ func (g *generated) injectFaults(ctx context.Context) {
 	}
 	g.writeKeys(ctx, 20)
 	g.saveIf(ctx, atTheEnd)
+	for _, i := range g.victims(misjoin) {
+		g.misjoin(ctx, g.hosts[i], i >= g.Voters)
+	}
 	for _, i := range g.victims(relocate) {
 		g.moveHost(ctx, g.hosts[i])
 	}
@@ -149,6 +159,10 @@ func (g *generated) injectFaults(ctx context.Context) {
 				g.inject(ctx, kind, h)
 			}
 		}
+	}
+	if g.has(hidePeers) {
+		g.network.hidesPeers.Store(true)
+		g.isOutside = true
 	}
 	g.awaitSettled(ctx)
 }

@@ -143,7 +143,7 @@ var _ = Describe("diagnose", Label("cli", "etcd"), func() {
 		Expect(os.WriteFile(filepath.Join(a.dataDir, "member/snap/db"), []byte("destroyed"), 0o600)).To(Succeed())
 
 		command := submatches(`(?m)^(dir=.*docker volume.*\n.*)$`, must(os.ReadFile("../docs/diagnose.md")))[0]
-		out := must(sh.run(ctx, strings.ReplaceAll(command, "etcd-data", volume)+"; test $? = 1"))
+		out := must(sh.run(ctx, strings.ReplaceAll(command, "myproject_etcd-data", volume)+"; test $? = 1"))
 		steps := out[strings.Index(out, "\n#"):]
 		must(sh.run(ctx, strings.ReplaceAll(steps, "etcd-drill restore ", "etcd-drill restore --yes ")))
 		a.start()

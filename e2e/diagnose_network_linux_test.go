@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	. "github.com/onsi/ginkgo/v2"
@@ -32,6 +33,8 @@ type network struct {
 	mu        sync.Mutex
 	outage    *outage
 	isBlocked func(route) bool // nil while the network works
+	// hidesPeers is set if only etcd can reach the peer ports.
+	hidesPeers atomic.Bool
 }
 
 // newNetwork puts a cluster that has not started behind a network.
@@ -109,7 +112,8 @@ func (n *network) carry(ctx context.Context, client net.Conn, r route, behind st
 			r.from = member.name
 		}
 	}
-	if !n.awaitOpen(ctx, r) {
+	isOperator := r.from == "" && bytes.Contains(start, []byte("Connection: close\r\n")) // etcd keeps its connections open
+	if isHidden := r.isPeer && isOperator && n.hidesPeers.Load(); isHidden || !n.awaitOpen(ctx, r) {
 		return
 	}
 	server, err := new(net.Dialer).DialContext(ctx, "tcp", behind)

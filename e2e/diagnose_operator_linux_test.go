@@ -87,6 +87,7 @@ func (op *onCall) respond(ctx context.Context, now move, d diagnose.Diagnosis) m
 			break
 		}
 		if step.Alternative || step.Script == "" {
+			acted = op.isOutside && op.doByHand(now.host, step) || acted
 			continue
 		}
 		if strings.Contains(step.Text, "Start it") {
@@ -195,6 +196,9 @@ func (op *onCall) decide(ctx context.Context, now move, d diagnose.Diagnosis) mo
 	GinkgoHelper()
 	if alternative(d, "To keep the data of").Text != "" {
 		return op.chooseHistory(ctx, now, d)
+	}
+	if naming := alternative(d, "it belongs to "+now.host+":"); naming.Script != "" {
+		return move{now.host, naming.Script}
 	}
 	elsewhere := map[string]string{}
 	afterRefusal := map[string]string{}

@@ -44,6 +44,8 @@ type outage struct {
 	seen     []diagnose.Condition
 	restored bool
 	hasMoved bool // a host has a new address
+	// isOutside is set if the operator gives diagnose only a directory and client URLs, and stops and starts etcd by hand.
+	isOutside bool
 	// transcript holds every diagnosis, as JSON.
 	transcript strings.Builder
 }
@@ -151,6 +153,9 @@ func (o *outage) isGone(host string) bool {
 func (o *outage) diagnose(ctx context.Context, host, command string) (d diagnose.Diagnosis) {
 	GinkgoHelper()
 	o.logIn(host)
+	if o.isOutside {
+		command = o.fromOutside(host, command)
+	}
 	out := must(o.shells[host].run(ctx, command+" --manifest-dir none -w json; echo $?"))
 	end := strings.LastIndex(out, "}") + 1
 	Expect(json.Unmarshal([]byte(out[:end]), &d)).To(Succeed())

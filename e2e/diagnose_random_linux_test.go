@@ -78,6 +78,7 @@ const (
 func oneOf[T any](random *rand.Rand, choices ...T) T { return choices[random.IntN(len(choices))] }
 
 func drawOutage(random *rand.Rand) outagePlan {
+	membership := oneOf(random, "", "", "", "", remove, remove, misjoin, hidePeers)
 	for {
 		p := outagePlan{
 			Voters:     oneOf(random, 1, 1, 2, 3, 3, 3, 5),
@@ -86,7 +87,10 @@ func drawOutage(random *rand.Rand) outagePlan {
 			History:    oneOf(random, young, young, compacted, compacted, purged, restored),
 			Backup:     oneOf(random, never, beforeHistory, afterHistory, atTheEnd),
 		}
-		for range 1 + random.IntN(3) {
+		if membership != "" {
+			p.Faults = []plannedFault{drawMembershipFault(random, membership, p.size())}
+		}
+		for range 1 + random.IntN(3) - len(p.Faults) {
 			p.Faults = append(p.Faults, drawFault(random, p.size()))
 		}
 		isAffordable := p.History != purged || p.size() <= 2 // each WAL file takes 64 MB of writes
@@ -122,7 +126,7 @@ func (p outagePlan) start(ctx context.Context, random *rand.Rand) *generated {
 	GinkgoHelper()
 	cluster := newOwnCluster(ctx, "http", strings.Split("abcdef"[:p.size()], "")...)
 	g := &generated{outage: newOutage(cluster), outagePlan: p, random: random, files: map[*unitNode]*remains{}}
-	if p.has(partition, isolate) {
+	if p.has(partition, isolate, hidePeers) {
 		g.network = newNetwork(ctx, cluster)
 	}
 	for i, n := range cluster {
