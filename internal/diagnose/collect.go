@@ -64,7 +64,7 @@ func Run(ctx context.Context, o Options) Diagnosis {
 		if c.Host != nil {
 			facts.Host.Data.Holds.Forked, facts.Host.Data.Holds.SharedWith = c.compareHistory(ctx, o)
 		}
-		facts.LaterHistories = watchSyncs(ctx, o, c.members)
+		facts.LaterHistories = watchSyncs(ctx, o, c.readings())
 	}
 	return Decide(facts)
 }

@@ -2,11 +2,13 @@ package diagnose
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
-	"github.com/etcd-drill/etcd-drill/harness/identity"
+	"github.com/etcd-drill/etcd-drill/internal/probe"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 	"github.com/etcd-drill/etcd-drill/internal/sys/metrics"
 )
@@ -145,17 +147,38 @@ func averageSync(h metrics.History) time.Duration {
 	return (h.SyncTime / time.Duration(h.Syncs)).Round(time.Millisecond)
 }
 
+// reading is what the metrics at a client URL have shown.
+type reading struct {
+	name, url string
+	metrics.History
+}
+
+// readings returns the members' counters. A member whose disk has stalled may serve only those, and is then known only by its URL.
+func (c cluster) readings() (all []reading) {
+	for _, m := range c.members {
+		if r := c.Responses[m.ClientURL]; m.responds() || errors.Is(r.Err, probe.ErrSilent) {
+			all = append(all, reading{m.Name, m.ClientURL, r.History})
+		}
+	}
+	for _, url := range c.URLs {
+		if r := c.Responses[url]; errors.Is(r.Err, probe.ErrSilent) && !slices.Contains(c.members.clientURLs(), url) {
+			all = append(all, reading{url, url, r.History})
+		}
+	}
+	return all
+}
+
 // watchSyncs reads the metrics of the members that have had slow syncs a second time. The counters are cumulative, so only a difference
 // shows a current problem.
-func watchSyncs(ctx context.Context, o Options, list members) map[identity.MemberID]metrics.History {
-	list = list.where(func(m Member) bool { return hasSlowSyncs(m.response.History) })
-	if len(list) == 0 || await.Pause(ctx, syncWatchTime) != nil {
+func watchSyncs(ctx context.Context, o Options, first []reading) map[string]metrics.History {
+	first = slices.DeleteFunc(first, func(r reading) bool { return !hasSlowSyncs(r.History) })
+	if len(first) == 0 || await.Pause(ctx, syncWatchTime) != nil {
 		return nil
 	}
-	later := map[identity.MemberID]metrics.History{}
-	for _, m := range list {
-		if sample, err := o.Credentials.ReadMetrics(ctx, m.ClientURL); err == nil { // without it, the note claims less
-			later[m.ID] = sample.History()
+	later := map[string]metrics.History{}
+	for _, r := range first {
+		if sample, err := o.Credentials.ReadMetrics(ctx, r.url); err == nil { // without it, the note claims less
+			later[r.url] = sample.History()
 		}
 	}
 	return later
@@ -163,35 +186,35 @@ func watchSyncs(ctx context.Context, o Options, list members) map[identity.Membe
 
 // performanceNotes reports slow syncs and leader changes.
 func (c cluster) performanceNotes() (notes []string) {
-	var restless Member
-	for _, m := range c.members {
-		if hasSlowSyncs(m.response.History) {
-			notes = append(notes, c.describeSyncs(m))
+	var most reading
+	for _, r := range c.readings() {
+		if hasSlowSyncs(r.History) {
+			notes = append(notes, describeSyncs(r, c.LaterHistories[r.url]))
 		}
-		if m.response.History.LeaderChanges > restless.response.History.LeaderChanges {
-			restless = m
+		if r.LeaderChanges > most.LeaderChanges {
+			most = r
 		}
 	}
-	h := restless.response.History
-	isFrequent := h.LeaderChanges >= manyLeaderChanges && float64(h.LeaderChanges) > c.Now.Sub(h.Started).Hours()
-	if isFrequent || h.LeaderChanges > 0 && len(notes) > 0 {
-		notes = append(notes, fmt.Sprintf("%s has seen %s since it started%s.", restless.Name, count(h.LeaderChanges, "leader change"),
-			at(h.Started)))
+	isFrequent := most.LeaderChanges >= manyLeaderChanges && float64(most.LeaderChanges) > c.Now.Sub(most.Started).Hours()
+	if isFrequent || most.LeaderChanges > 0 && len(notes) > 0 {
+		notes = append(notes, fmt.Sprintf("%s has seen %s since it started%s.", most.name, count(most.LeaderChanges, "leader change"),
+			at(most.Started)))
 	}
 	return notes
 }
 
-func (c cluster) describeSyncs(m Member) string {
-	h := m.response.History
-	past := fmt.Sprintf("Since %s started%s, its %s (fdatasync) took %s on average", m.Name, at(h.Started), count(h.Syncs, "WAL sync"),
-		averageSync(h))
-	if h.SlowSyncs > 0 {
-		past += fmt.Sprintf(", %d took more than 1s, and the slowest more than %s", h.SlowSyncs, h.Slowest)
+func describeSyncs(r reading, later metrics.History) string {
+	past := fmt.Sprintf("Since %s started%s, its %s (fdatasync) took %s on average", r.name, at(r.Started), count(r.Syncs, "WAL sync"),
+		averageSync(r.History))
+	if r.SlowSyncs > 0 {
+		past += fmt.Sprintf(", and %d took more than 1s", r.SlowSyncs)
 	}
-	later := c.LaterHistories[m.ID]
-	now := metrics.History{Syncs: later.Syncs - h.Syncs, SyncTime: later.SyncTime - h.SyncTime, SlowSyncs: later.SlowSyncs - h.SlowSyncs}
+	if r.Slowest > time.Second {
+		past += fmt.Sprintf(" (the slowest more than %s)", r.Slowest)
+	}
+	now := metrics.History{Syncs: later.Syncs - r.Syncs, SyncTime: later.SyncTime - r.SyncTime, SlowSyncs: later.SlowSyncs - r.SlowSyncs}
 	if now.Syncs > 0 && hasSlowSyncs(now) {
-		return fmt.Sprintf("The disk of %s is slow: a sync took %s on average during this diagnosis. %s.", m.Name, averageSync(now), past)
+		return fmt.Sprintf("The disk of %s is slow: a sync took %s on average during this diagnosis. %s.", r.name, averageSync(now), past)
 	}
-	return past + ". No slow sync was seen during this diagnosis, so they may be long past."
+	return past + ". No slow sync was seen to end during this diagnosis, so they may be long past."
 }

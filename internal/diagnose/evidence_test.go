@@ -4,7 +4,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/internal/node"
 	"github.com/etcd-drill/etcd-drill/internal/probe"
 	"github.com/etcd-drill/etcd-drill/internal/sys/exitcause"
@@ -54,7 +53,7 @@ func TestSlowSyncsAreOnlyNoted(t *testing.T) {
 			f.Now = now
 			f.run(true, nil, 1, 2)
 			f.run(true, func(r *probe.Response) { r.History = first }, 3)
-			f.LaterHistories = map[identity.MemberID]metrics.History{3: later}
+			f.LaterHistories = map[string]metrics.History{entry(3).ClientURLs[0]: later}
 		}
 	}
 	stalled := metrics.History{Syncs: 1000, SyncTime: 9 * time.Second, SlowSyncs: 1, Slowest: 8 * time.Second, LeaderChanges: 2}
@@ -70,6 +69,11 @@ func TestSlowSyncsAreOnlyNoted(t *testing.T) {
 			counted(stalled, metrics.History{Syncs: 1100, SyncTime: 9100 * time.Millisecond, SlowSyncs: 1}),
 			Healthy, "the slowest more than 8s|long past", "is slow",
 		},
+		"of a member that serves only its metrics": {func(f *Facts) {
+			f.Host = nil
+			f.URLs = entry(1).ClientURLs
+			f.Responses[f.URLs[0]] = probe.Response{Err: probe.ErrSilent, History: stalled}
+		}, Unknown, "Since https://m1:2379 started", ""},
 		"that were not observed again": {counted(stalled, metrics.History{}), Healthy, "long past", "is slow"},
 		"unlike fast ones":             {counted(metrics.History{Syncs: 1000, SyncTime: time.Second}, metrics.History{}), Healthy, "", "sync"},
 		"like frequent leader changes": {counted(changes(time.Hour), metrics.History{}), Healthy, "m3 has seen 9 leader changes", "sync"},

@@ -16,8 +16,8 @@ type Facts struct {
 	Responses map[string]probe.Response
 	// Hashes holds the members' hashes of one revision range, by member ID. It lacks the members that could not be compared.
 	Hashes map[identity.MemberID]uint32
-	// LaterHistories holds a second reading of the counters of the members that have had slow syncs.
-	LaterHistories map[identity.MemberID]metrics.History
+	// LaterHistories holds a second reading of the counters of the members that have had slow syncs, by client URL.
+	LaterHistories map[string]metrics.History
 	// Host is nil if there is no member on this host.
 	Host *Host
 	// Archives holds the names of the recent archives of members' files in the current directory.

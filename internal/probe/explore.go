@@ -79,7 +79,20 @@ func (e *exploration) askPeer(ctx context.Context, peerURL string) (r Response) 
 	return r
 }
 
-func (e *exploration) askClient(ctx context.Context, clientURL string) (r Response) {
+func (e *exploration) askClient(ctx context.Context, clientURL string) Response {
+	var wg sync.WaitGroup
+	var sample metrics.Sample
+	wg.Go(func() { sample, _ = e.ReadMetrics(ctx, clientURL) }) // etcd may serve its metrics elsewhere
+	r := e.askStatus(ctx, clientURL)
+	wg.Wait()
+	r.History = sample.History() // a member whose disk has stalled may serve nothing else
+	if r.Err == nil && sample != nil {
+		r.Links = metrics.Peers(sample, r.Status.Member)
+	}
+	return r
+}
+
+func (e *exploration) askStatus(ctx context.Context, clientURL string) (r Response) {
 	member := fetch.Living{Endpoints: []string{clientURL}, TLS: e.Client}
 	statuses, err := member.Survey(ctx) // first without the login, which needs quorum
 	needsLogin := errors.Is(err, fetch.ErrLogin)
@@ -106,17 +119,7 @@ func (e *exploration) askClient(ctx context.Context, clientURL string) (r Respon
 	default:
 		return Response{Err: err}
 	}
-	var wg sync.WaitGroup
-	var isShared bool
-	wg.Go(func() { isShared = e.ReadQuorum(ctx, &r.Sighting) })
-	if r.Err == nil {
-		if sample, err := e.ReadMetrics(ctx, clientURL); err == nil { // etcd may serve its metrics elsewhere
-			r.Links = metrics.Peers(sample, r.Status.Member)
-			r.History = sample.History()
-		}
-	}
-	wg.Wait()
-	if isShared {
+	if isShared := e.ReadQuorum(ctx, &r.Sighting); isShared {
 		return Response{Err: fetch.ErrSeveralMembers, Sighting: Sighting{ClientURL: clientURL, Quorum: true}}
 	}
 	return r
