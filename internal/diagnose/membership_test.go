@@ -96,6 +96,11 @@ func TestPeerURLsThatThisHostCannotReach(t *testing.T) {
 	expectDiagnoses(t, map[string]outage{
 		"while the members reach each other": {corrupt(linked, onDockerHost), MemberLost, "member add", "could not join"},
 		"while they do not":                  {corrupt(map[identity.MemberID]bool{}, onDockerHost), MemberLost, "could not join", "member add"},
+		"and a new member whose client URL was not specified": {corrupt(map[identity.MemberID]bool{1: true, 2: true, 3: true}, func(f *Facts) {
+			f.run(true, func(r *probe.Response) { r.List[0].Learner = true; r.Links = f.Responses[r.ClientURL].Links }, 2, 3)
+			f.Host.Data = Data{Locked: true, Member: 1, Cluster: 7, JoinsAs: asVoter, JoinsAt: entry(1)}
+			onDockerHost(f)
+		}), MemberJoining, "member promote", "restart it"},
 		"although its member must": {corrupt(linked, func(f *Facts) {
 			own := f.Host
 			onDockerHost(f)
