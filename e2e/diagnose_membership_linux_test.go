@@ -118,11 +118,16 @@ func (g *generated) remainingVoter(ctx context.Context) *clientv3.Client {
 	panic("the plan removes every voter")
 }
 
-// changeEntry repeats a request until the member list has an entry with a peer URL, or no longer has one. The request gets the entry's ID.
-func (g *generated) changeEntry(ctx context.Context, peerURL string, wantListed bool, request func(*clientv3.Client, uint64) error) {
+// memberRequest changes the member list. id is that of the entry in question, or 0 if there is none.
+type memberRequest func(ctx context.Context, client *clientv3.Client, id uint64) error
+
+// changeEntry repeats a request until the member list has an entry with a peer URL, or no longer has one.
+func (g *generated) changeEntry(ctx context.Context, peerURL string, wantListed bool, request memberRequest) {
 	GinkgoHelper()
 	client := g.remainingVoter(ctx)
 	Eventually(ctx, func() error {
+		ctx, cancel := context.WithTimeout(ctx, 3*time.Second) // a proposal is lost if the leader has just been removed
+		defer cancel()
 		list, err := client.MemberList(ctx, clientv3.WithSerializable())
 		if err != nil {
 			return err
@@ -134,14 +139,14 @@ func (g *generated) changeEntry(ctx context.Context, peerURL string, wantListed 
 		if (id != 0) == wantListed {
 			return nil
 		}
-		return fmt.Errorf("the member list has not changed; the last request ended with: %w", request(client, id))
+		return fmt.Errorf("the member list has not changed; the last request ended with: %w", request(ctx, client, id))
 	}).WithPolling(250 * time.Millisecond).Should(Succeed())
 }
 
 // removeMember removes a running member, as a chart's shutdown hook does. Its files may or may not record that.
 func (g *generated) removeMember(ctx context.Context, h *unitNode) {
 	GinkgoHelper()
-	g.changeEntry(ctx, h.peerURL, false, func(client *clientv3.Client, id uint64) error {
+	g.changeEntry(ctx, h.peerURL, false, func(ctx context.Context, client *clientv3.Client, id uint64) error {
 		_, err := client.MemberRemove(ctx, id)
 		return err
 	})
@@ -154,7 +159,7 @@ func (g *generated) misjoin(ctx context.Context, h *unitNode, asLearner bool) {
 	GinkgoHelper()
 	g.removeMember(ctx, h)
 	wipeData(h)
-	g.changeEntry(ctx, h.peerURL, true, func(client *clientv3.Client, _ uint64) error {
+	g.changeEntry(ctx, h.peerURL, true, func(ctx context.Context, client *clientv3.Client, _ uint64) error {
 		add := client.MemberAdd
 		if asLearner {
 			add = client.MemberAddAsLearner
