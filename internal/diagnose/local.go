@@ -46,8 +46,10 @@ func (c *cluster) addHost() {
 	c.nameEmptyDirectory()
 	h := c.Host
 	own := c.ownResponse()
-	switch i := c.findHost(); {
-	case i >= 0:
+	i := c.findHost()
+	hasSuccessor := i >= 0 && c.isSuccessor(c.members[i])
+	switch {
+	case i >= 0 && !hasSuccessor:
 		m := &c.members[i]
 		m.Local = true
 		if m.unstarted && h.Name != "" {
@@ -63,7 +65,7 @@ func (c *cluster) addHost() {
 			m.State = NoQuorum
 			m.running = true
 		}
-	case !c.wasMember() || !h.canJoin():
+	case hasSuccessor || !c.wasMember() || !h.canJoin():
 		c.hasOtherFiles = h.FilesOnly || len(c.URLs) == 0 && h.DataDir != ""
 		c.hasUnnamedFiles = h.isUnnamed()
 		if c.hasOtherFiles && h.isMissingFrom(c.view) {
@@ -77,6 +79,11 @@ func (c *cluster) addHost() {
 		removed := Member{Name: h.Name, PeerURLs: h.PeerURLs, Local: true, State: Removed, Revision: h.Data.Holds.Revision, unlisted: true}
 		c.members = append(c.members, removed)
 	}
+}
+
+// isSuccessor reports whether a member runs at this host's address, although the files here belong to one that is no longer listed.
+func (c cluster) isSuccessor(m Member) bool {
+	return m.running && c.Host.isAtRest() && c.Host.isMissingFrom(c.view)
 }
 
 // wasMember reports whether the files, the settings or the user connect the member on this host with this cluster.

@@ -55,6 +55,16 @@ func TestRemovedMember(t *testing.T) {
 		"whose cluster is down": {
 			leftAlone(three()[1:2], func(f *Facts) { f.fail(2, context.DeadlineExceeded) }), MembersDown, "host of m2", "start-etcd",
 		},
+		"whose successor runs on different files": {
+			func(f *Facts) {
+				old := f.Host.Data
+				old.Member = 4
+				f.run(true, nil, 1, 2, 3)
+				f.Host.Data = old
+				f.Host.HasAllSettings = false
+			},
+			Unknown, "member 4, which is not in", "member.old",
+		},
 		"of which only the files are known": {
 			leftAlone(three()[1:2], func(f *Facts) { onDockerHost(f); f.URLs = f.URLs[:1] }), Unknown, "member 1, which is not in|member add", "",
 		},

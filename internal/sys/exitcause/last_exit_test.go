@@ -24,7 +24,9 @@ func TestLastExit(t *testing.T) {
 		"a signal, twice":  {[]string{terminated, start, killed}, Exit{Time: minute(2), Signal: "SIGKILL", Previous: minute(0)}},
 		"a panic, twice":   {[]string{"panic: a", start, start, "panic: a"}, Exit{Time: minute(3), Previous: minute(0)}},
 		"an earlier run's": {[]string{terminated, start}, Exit{Previous: minute(0)}},
-		"a stop, twice":    {[]string{stopping, terminated, start, stopping, terminated}, Exit{Time: minute(4), Signal: "SIGTERM", IsRequested: true}},
+		"a stop, twice": {
+			[]string{stopping, terminated, start, stopping, terminated}, Exit{Time: minute(4), Signal: "SIGTERM", IsRequested: true},
+		},
 		"too little memory": {
 			[]string{"etcd.service: A process of this unit has been killed by the OOM killer.", killed},
 			Exit{Time: minute(0), Signal: "SIGKILL from the OOM killer"},
