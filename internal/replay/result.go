@@ -88,11 +88,12 @@ func (r *replay) describe(a attempt, result *Result) {
 		result.InDoubt = count(a.tail)
 	}
 	for _, skipped := range r.skipped {
-		isSalvaged := func(f corruptFile) bool {
-			return result.Salvaged && f.name == a.base.name && errors.Is(skipped, f.reason)
-		}
-		if !slices.ContainsFunc(r.corrupt, isSalvaged) {
+		i := slices.IndexFunc(r.corrupt, func(f corruptFile) bool { return errors.Is(skipped, f.reason) })
+		switch {
+		case i < 0 || !result.Salvaged || r.ignores(r.corrupt[i].name):
 			result.Warnings = append(result.Warnings, skipped.Error())
+		case r.corrupt[i].name != a.base.name:
+			result.Warnings = append(result.Warnings, shell.Path(r.corrupt[i].name)+" is corrupt too, so only its remaining pages were searched")
 		}
 	}
 	if result.Salvaged && a.base.proof.HasLostLeases {
