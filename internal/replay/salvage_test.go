@@ -246,3 +246,18 @@ func TestHoleInAClusterThatNeverCompacts(t *testing.T) {
 		t.Errorf("got %v without the tombstone's page, want no proof", err)
 	}
 }
+
+// A creation has failed because the key existed, and the key's lease has been revoked since.
+func TestExpiredKeyIsNoObjection(t *testing.T) {
+	t.Parallel()
+	grant := &pb.InternalRaftRequest{LeaseGrant: &pb.LeaseGrantRequest{ID: 5, TTL: 600}}
+	lock := &pb.InternalRaftRequest{Put: &pb.PutRequest{Key: []byte("lock"), Lease: 5}}
+	locked := aged().request(grant, lock)
+	l := locked.swap("lock", 0, "taken").request(&pb.InternalRaftRequest{LeaseRevoke: &pb.LeaseRevokeRequest{ID: 5}}).large("new", 3)
+	for _, start := range []uint64{aged().last(), locked.last()} {
+		result, err := replayed(t, Options{}, withDatabase(t, stopped(t, 1, l[start:], l.last()), backupOf(t, l)))
+		if err != nil || result.Salvaged || !result.Complete {
+			t.Errorf("WAL after %d: got %+v and %v, want a complete result from the database as it is", start, result, err)
+		}
+	}
+}

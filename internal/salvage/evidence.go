@@ -95,13 +95,15 @@ func (e *evidence) addCopy(r dbpages.Record, leaf int) {
 	c := recordCopy{Revision: r.Revision, digest: e.digest(r.Stored.Key, r.Stored.Value), leaf: int32(leaf), isTombstone: r.IsTombstone}
 	if r.IsPut() {
 		hash := h.hashPut(r.Key, r.Value, r.Lease)
+		isInherited := h.keys[string(r.Key)].isInherited // a different entry may then have written the same record
 		var put loggedPut
 		if put, c.isLogged = h.puts[hash]; c.isLogged {
-			put.isRepeated = put.isRepeated || put.revision != 0 && put.revision != r.Main
+			hasOtherRevision := put.revision != 0 && put.revision != r.Main
+			put.isRepeated = put.isRepeated || hasOtherRevision || isInherited
 			put.revision = r.Main
 			h.puts[hash] = put
 		}
-		c.isUnlogged = !c.isLogged && !h.keys[string(r.Key)].isInherited
+		c.isUnlogged = !c.isLogged && !isInherited
 	}
 	c.isSuspect = r.HasZeroSector && !c.isLogged
 	e.copies = append(e.copies, c)

@@ -195,9 +195,18 @@ func (h *history) mayChange(key []byte, lease int64) bool {
 
 // isRevoked reports whether an entry after one index and up to another revokes a lease.
 func (h *history) isRevoked(lease int64, after, last uint64) bool {
-	return lease != 0 && slices.ContainsFunc(h.leases[lease], func(e leaseEvent) bool {
-		return !e.isGrant && e.index > after && e.index <= last
-	})
+	index := h.nextRevocation(lease, after)
+	return index > 0 && index <= last
+}
+
+// nextRevocation returns the first entry after an index that revokes a lease, or 0.
+func (h *history) nextRevocation(lease int64, after uint64) uint64 {
+	for _, e := range h.leases[lease] {
+		if lease != 0 && !e.isGrant && e.index > after {
+			return e.index
+		}
+	}
+	return 0
 }
 
 // leaseAt returns a lease's last event up to an index and its first one after that. The index of an event that does not exist is 0.

@@ -71,11 +71,11 @@ func (all marks) bounds(index uint64) (low, high int64) {
 	if i < len(all) && all[i].index == index {
 		return all[i].revision, all[i].revision
 	}
-	high = math.MaxInt64
-	if i < len(all) {
-		high = all[i].revision - 1
+	low = all.atOrBefore(index).revision + 1
+	if i == len(all) {
+		return low, math.MaxInt64
 	}
-	return all.atOrBefore(index).revision + 1, high
+	return max(low, all[i].revision-int64(all[i].index-index)), all[i].revision - 1
 }
 
 // mayBeWithin reports whether an entry can have created one of the revisions from first to last.

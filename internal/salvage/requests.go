@@ -42,20 +42,30 @@ type examination struct {
 	byLease map[int64][]string
 	// existing and missing hold the complaints about the keys that the tree has, and about those that it lacks.
 	existing, missing map[string]contradictions
+	// leasedUntil holds the index up to which a key that the tree lacks may have existed, because its lease was revoked only then.
+	leasedUntil map[string]uint64
+	// lastOldRevocation is the index of the last entry that revokes a lease from before the WAL, whose keys are unknown.
+	lastOldRevocation uint64
 }
 
 // findContradictions checks a draft's keys against the entries up to an index.
 func (e *evidence) findContradictions(ctx context.Context, d *draft, k *keyspace, end uint64) (all contradictions, err error) {
 	x := examination{
-		evidence: e,
-		keys:     k,
-		holes:    d.holes(),
-		gate:     gate{history: e.history},
-		end:      end,
-		sorted:   slices.Sorted(maps.Keys(k.watched)),
-		byLease:  map[int64][]string{},
-		existing: map[string]contradictions{},
-		missing:  map[string]contradictions{},
+		evidence:    e,
+		keys:        k,
+		holes:       d.holes(),
+		gate:        gate{history: e.history},
+		end:         end,
+		sorted:      slices.Sorted(maps.Keys(k.watched)),
+		byLease:     map[int64][]string{},
+		existing:    map[string]contradictions{},
+		missing:     map[string]contradictions{},
+		leasedUntil: map[string]uint64{},
+	}
+	for _, events := range e.history.leases {
+		if first := events[0]; !first.isGrant && first.index <= end {
+			x.lastOldRevocation = max(x.lastOldRevocation, first.index)
+		}
 	}
 	for key, state := range k.watched {
 		if state.lease != 0 {
@@ -83,11 +93,11 @@ func (x *examination) examine(index uint64, r *pb.InternalRaftRequest) {
 	}
 	writes := writesIn(r)
 	for _, w := range writes {
-		accepted := min(admitted, x.history.isValid(w, index))
 		if w.put != nil {
-			x.examinePut(index, w, accepted)
+			x.examinePut(index, w, admitted)
 			continue
 		}
+		accepted := min(admitted, x.history.isValid(w, index))
 		deleted := rangeOf(w.deletion)
 		for i, _ := slices.BinarySearch(x.sorted, deleted.start); i < len(x.sorted) && deleted.contains(x.sorted[i]); i++ {
 			key := x.sorted[i]
@@ -99,18 +109,22 @@ func (x *examination) examine(index uint64, r *pb.InternalRaftRequest) {
 	}
 }
 
-func (x *examination) examinePut(index uint64, w write, accepted answer) {
+func (x *examination) examinePut(index uint64, w write, admitted answer) {
 	key := w.key()
-	state, exists := x.keys.watched[key]
-	changes := min(accepted, w.isReached(key, state))
 	put := x.history.puts[x.history.hashPut(w.put.GetKey(), w.put.GetValue(), w.put.GetLease())]
 	// A single mark may be an old record that a failed request has repeated.
 	if isInAPage := !put.isRepeated && put.revision >= x.marks.firstRevision(); isInAPage && len(x.marks) > 1 {
-		changes = yes
+		admitted = yes
 	}
-	if exists {
+	state, exists := x.keys.watched[key]
+	changes := min(admitted, x.history.isValid(w, index), w.isReached(key, state))
+	switch {
+	case exists:
 		x.complain(x.existing, key, index, changes)
-	} else {
+	case inherits(w.put), index < x.leasedUntil[key]:
+	case len(w.branches) > 0 && index < x.lastOldRevocation: // the key may have existed, with a lease from before the WAL
+		x.complain(x.missing, key, index, min(changes, maybe))
+	default:
 		x.complain(x.missing, key, index, changes)
 	}
 }
@@ -127,7 +141,10 @@ func (x *examination) withdraw(index uint64, w write) {
 		delete(x.missing, key)
 	case exists && canProduce(w.put, state):
 		delete(x.existing, key)
-	case x.history.isRevoked(w.put.GetLease(), index, x.end), x.mayBeInHole(index):
+	case x.history.isRevoked(w.put.GetLease(), index, x.end):
+		delete(x.missing, key)
+		x.leasedUntil[key] = max(x.leasedUntil[key], x.history.nextRevocation(w.put.GetLease(), index))
+	case x.mayBeInHole(index):
 		delete(x.missing, key)
 	case w.put.GetIgnoreLease(): // the key may have had any lease
 		delete(x.missing, key)
