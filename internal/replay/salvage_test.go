@@ -228,7 +228,8 @@ func TestTinyDatabaseIsAuditedToo(t *testing.T) {
 		kept := []dbpages.Pair{{Key: bytes.Clone(last), Value: bytes.Clone(value)}}
 		return errors.Join(tx.DeleteBucket([]byte("key")), putAll(tx, "key", kept))
 	}))
-	if result, err := replayed(t, Options{}, dir); !errors.Is(err, recovery.ErrInconsistent) {
+	// The free pages may yield a result with holes, depending on how far etcd has got with its compaction.
+	if result, err := replayed(t, Options{}, dir); !errors.Is(err, recovery.ErrInconsistent) && !errors.Is(err, ErrHoles) {
 		t.Errorf("got %+v and %v, want an objection", result, err)
 	}
 }
