@@ -74,7 +74,7 @@ func (r *run) prepare(ctx context.Context) (err error) {
 		if r.Backup != nil {
 			break
 		}
-		r.Progress("generating a " + c.Size + " backup")
+		r.Progress("generating a backup of " + c.Size)
 		if r.files[i], err = dataset.Snapshot(ctx, r.Datasets, r.sizes[i], c.ValueBytes); err != nil {
 			return err
 		}
