@@ -145,7 +145,7 @@ func (t *runbookTest) copyOldData(ctx context.Context) (err error) {
 		if err != nil {
 			return err
 		}
-		candidate, err := offline.Check(ctx, d.opts.Worker, kind, file)
+		candidate, err := offline.Check(ctx, d.opts.Worker, kind, file, offline.AllowInconsistent())
 		if err != nil {
 			return err
 		}

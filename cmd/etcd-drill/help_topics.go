@@ -44,7 +44,10 @@ func flagTopics(command string) []flagTopic {
 	own := map[string][]flagTopic{
 		"backup":   {{title: "Storage", flags: "keep-last keep-daily upload"}},
 		"diagnose": {{title: "Members", flags: "lost data-dir wal-dir unit"}},
-		"replay":   {{title: "Replay", flags: "list prefix save before-revision include-uncommitted optional-backup ignore etcd max-unpacked"}},
+		"replay": {
+			{title: "Replay", flags: "list prefix save before-revision include-uncommitted optional-backup ignore etcd max-unpacked"},
+			{title: "Corrupt databases", flags: "allow-missing-keys force"},
+		},
 		"check": {
 			{title: "Comparison with a cluster", flags: "against restored"},
 			{title: "Backup", flags: "canary read max-unpacked"},

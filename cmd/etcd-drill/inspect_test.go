@@ -211,14 +211,13 @@ func TestCommandsAgreeOnNewestBackup(t *testing.T) {
 	}
 }
 
-func TestInspectWarnsOfAMissingRevision(t *testing.T) {
+func TestInspectObjectsToAMissingRevision(t *testing.T) {
 	t.Parallel()
 	cmd := program(t, "inspect", "torn")
 	backup{name: "torn", values: "ab de", unhashed: true}.write(t, cmd.Dir)
 	out, err := cmd.Output()
-	output := string(out)
-	if err != nil || !strings.Contains(output, "\nWarning: revision 4") {
-		t.Errorf("got %v\n%s\nwant %q", err, output, "\nWarning: revision 4")
+	if want := "inconsistent: revision 4"; cmd.ProcessState.ExitCode() != 1 || !strings.Contains(string(out), want) {
+		t.Errorf("got %v\n%s\nwant exit code 1 and %q", err, out, want)
 	}
 }
 

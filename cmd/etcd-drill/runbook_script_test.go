@@ -210,8 +210,8 @@ func TestRunbookShowsWarningsBeforeAnyCommand(t *testing.T) {
 	t.Parallel()
 	h := newTestHost(t)
 	backup{name: "torn", values: "ab de", unhashed: true}.write(t, h.dir)
-	if header, _, _ := strings.Cut(h.runbook("torn"), "\n{\n"); !strings.Contains(header, "\n# Warning: revision 4") {
-		t.Errorf("got header\n%s\nwant it to contain %q", header, "\n# Warning: revision 4")
+	if header, _, _ := strings.Cut(h.runbook("torn"), "\n{\n"); !strings.Contains(header, "\n# Warning: the database is inconsistent") {
+		t.Errorf("got header\n%s\nwant it to contain %q", header, "\n# Warning: the database is inconsistent")
 	}
 }
 

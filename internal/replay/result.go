@@ -100,6 +100,10 @@ func (r *replay) describe(a attempt, result *Result) {
 		result.Warnings = append(result.Warnings, fmt.Sprintf("a page of leases is lost, so some leases may have a TTL of %d seconds "+
 			"instead of their own, and leases without keys may be missing", salvage.GuessedTTL))
 	}
+	if result.Salvaged && a.base.proof.MayHaveDeletedKeys {
+		result.Warnings = append(result.Warnings, "the WAL does not reach back to the second-to-last compaction. If the database was "+
+			"corrupted during the last one, a key that was deleted before it may have come back")
+	}
 	if a.base.suspicion != "" && len(result.CheckedAgainst) == 0 {
 		result.Warnings = append(result.Warnings, shell.Path(a.base.name)+" may have lost keys: "+a.base.suspicion)
 	}

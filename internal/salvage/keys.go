@@ -120,11 +120,16 @@ func (e *evidence) hasNewerRecord(d *draft, k *keyspace) bool {
 	return false
 }
 
+// hasUnloggedCompaction reports whether the last compaction has removed tombstones whose deletions may precede the WAL.
+func (e *evidence) hasUnloggedCompaction(k *keyspace) bool {
+	isLogged := e.settled == e.compacted || e.marks.firstRevision() <= max(e.settled.revision+1, firstRevision)
+	return !isLogged && k.isCompacted
+}
+
 // checkUnloggedCompaction guards against a tree that has a key from before the last compaction, and the page of its tombstone from after
 // it. The WAL exposes that if it has the deletion. If it does not reach back far enough, the tree must be uniformly compacted.
 func (e *evidence) checkUnloggedCompaction(d *draft, k *keyspace) error {
-	isLogged := e.settled == e.compacted || e.marks.firstRevision() <= max(e.settled.revision+1, firstRevision)
-	if isLogged || !k.isCompacted {
+	if !e.hasUnloggedCompaction(k) {
 		return nil
 	}
 	hasInnerHole := false

@@ -53,6 +53,8 @@ type Base struct {
 	Buckets map[string][]dbpages.Pair
 	// HasLostLeases is set if some leases may have GuessedTTL, and if leases without keys may be missing.
 	HasLostLeases bool
+	// MayHaveDeletedKeys is set if the WAL is too short to show that an interrupted compaction has left no deleted key behind.
+	MayHaveDeletedKeys bool
 	// NewestRevision is the highest revision in any page.
 	NewestRevision int64
 
@@ -141,6 +143,7 @@ func (e *evidence) prove(ctx context.Context, d *draft) (*Base, error) {
 
 func (e *evidence) newBase(d *draft, keys *keyspace) *Base {
 	b := &Base{File: d.tree.File, Index: d.anchor.index, Revision: d.anchor.revision, NewestRevision: e.newest, evidence: e, draft: d}
+	b.MayHaveDeletedKeys = e.hasUnloggedCompaction(keys)
 	e.fillBuckets(b, keys)
 	return b
 }
