@@ -107,7 +107,8 @@ func (c cluster) unknown() (string, []Step) {
 		}}, c.goTo(unreachable.remote())...)
 	case c.mayHaveFoundImpostor():
 		local := c.members.local()
-		return fmt.Sprintf("%s is not part of a cluster, and its settings may not list all members.", c.Host.Name), []Step{{
+		summary := c.Host.Name + " is not part of a cluster, and its settings may not list all members."
+		return summary, append(c.checkStray(), []Step{{
 			Text:        "If the cluster has members that are not shown here, run this on their hosts:",
 			Script:      c.diagnose(nil, c.login(), lostFlag(append(c.knownLost(local), local.Name))),
 			Alternative: true,
@@ -115,7 +116,7 @@ func (c cluster) unknown() (string, []Step) {
 			Text:        "If it has no other member:",
 			Script:      c.diagnose(c.running(), c.Flags, c.ClientFlags),
 			Alternative: true,
-		}}
+		}}...)
 	case c.hasOtherFiles:
 		return "The cluster that responds is healthy, but it is not the one that this host's data and settings describe.",
 			[]Step{{Text: "Check the addresses and the data directory. To examine only the files, specify --data-dir and no URLs."}}

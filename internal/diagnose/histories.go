@@ -90,6 +90,21 @@ func (c cluster) stopImpostors() []Step {
 	return steps
 }
 
+// checkStray returns the step for a server that has a different name than this host's settings have for its address. It may be an
+// unrelated etcd on the ports of a member that still has its data.
+func (c cluster) checkStray() (steps []Step) {
+	for _, m := range c.members.remote().in(Serving) {
+		if name := c.configuredName(m); name != "" && name != m.Name {
+			steps = append(steps, Step{
+				On:     name,
+				Text:   fmt.Sprintf("The etcd at %s is named %s, not %s. First run this on that host:", commas(m.PeerURLs), m.Name, name),
+				Script: c.diagnose(nil, c.login(), lostFlag(c.knownLost(Member{Name: name}))),
+			})
+		}
+	}
+	return steps
+}
+
 // stopDeclared returns the alternative for a healthy cluster of one that a different host has recognized as an impostor.
 func (c cluster) stopDeclared() []Step {
 	local := c.members.local()

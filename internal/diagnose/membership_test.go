@@ -65,6 +65,11 @@ func TestRemovedMember(t *testing.T) {
 			},
 			Unknown, "member 4, which is not in", "member.old",
 		},
+		"or an unrelated etcd on a member's ports": {func(f *Facts) {
+			wiped(f)
+			f.Host.Configured = configured(1, 2, 3)
+			f.run(true, func(r *probe.Response) { r.Self.Name = "stray"; alone(r) }, 2)
+		}, Unknown, "is named stray, not m2", "member add"},
 		"of which only the files are known": {
 			leftAlone(three()[1:2], func(f *Facts) { onDockerHost(f); f.URLs = f.URLs[:1] }), Unknown, "member 1, which is not in|member add", "",
 		},
