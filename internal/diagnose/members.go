@@ -66,7 +66,8 @@ func (f Facts) cluster() cluster {
 	c.addOutsiders()
 	c.compareData()
 	for i, m := range c.members {
-		if c.isDeclaredLost(m) && !m.running && m.is(Down, Silent, NotStarted, Stopped, Hung, Ahead, Unchecked) {
+		isAbsent := !m.running && m.is(Down, Silent, NotStarted, Stopped, Hung, Ahead, Unchecked)
+		if isAbsent && c.isDeclaredLost(m) && !c.canStillJoin(m) {
 			c.members[i].State = Lost
 		}
 	}
@@ -82,6 +83,14 @@ func (c cluster) hasAlarm(kind string) bool {
 
 func (c cluster) isDeclaredLost(m Member) bool {
 	return slices.Contains(c.Lost, m.Name) || m.ID != 0 && slices.Contains(c.Lost, m.ID.String())
+}
+
+// canStillJoin reports whether a member on this host was added and has no data to lose. Other hosts know it only by its ID, so only that
+// ID gives it up.
+func (c cluster) canStillJoin(m Member) bool {
+	isNameless := slices.ContainsFunc(c.view.list, func(entry probe.Listed) bool { return entry.ID == uint64(m.ID) && entry.Name == "" })
+	isWaiting := m.Local && m.is(NotStarted) && isNameless
+	return isWaiting && !slices.Contains(c.Lost, m.ID.String())
 }
 
 // observe returns what the network reveals about an entry of the member list.

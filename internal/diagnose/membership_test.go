@@ -92,9 +92,15 @@ func TestJoinThatWentWrong(t *testing.T) {
 	}
 	const joins = "as a new cluster|stop-etcd|member.old|--initial-cluster-state=existing"
 	expectDiagnoses(t, map[string]outage{
-		"on this host":                {startedAsNew(1, 2, false), MemberNotStarted, joins, "restore|member add"},
-		"on this host, as a learner":  {startedAsNew(1, 2, true), MemberNotStarted, joins, "restore|member add"},
-		"on a different host":         {startedAsNew(2, 1, false), MemberNotStarted, "as a new cluster|host of 9", "restore"},
+		"on this host":               {startedAsNew(1, 2, false), MemberNotStarted, joins, "restore|member add"},
+		"on this host, as a learner": {startedAsNew(1, 2, true), MemberNotStarted, joins, "restore|member add"},
+		"on a different host":        {startedAsNew(2, 1, false), MemberNotStarted, "as a new cluster|host of 9", "restore"},
+		"after a different host was told that it has no data": {func(f *Facts) {
+			startedAsNew(1, 2, false)(f)
+			f.fail(1, context.DeadlineExceeded)
+			wiped(f)
+			f.Lost = []string{"m1"}
+		}, MemberNotStarted, "Start m1 as a new member", "restore"},
 		"of a member that had joined": {func(f *Facts) { f.waiting(2, 8, 1) }, MembersDown, "stop it first", "--plan"},
 	})
 }
