@@ -2,6 +2,7 @@ package diagnose
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -65,6 +66,7 @@ func (c *cluster) addHost() {
 			m.State = NoQuorum
 			m.running = true
 		}
+	case errors.Is(h.Data.Err, errStalled): // only the files could show that this host's member has been removed
 	case hasSuccessor || !c.wasMember() || !h.canJoin():
 		c.hasOtherFiles = h.FilesOnly || len(c.URLs) == 0 && h.DataDir != ""
 		c.hasUnnamedFiles = h.isUnnamed()

@@ -70,6 +70,11 @@ func TestRemovedMember(t *testing.T) {
 			f.Host.Configured = configured(1, 2, 3)
 			f.run(true, func(r *probe.Response) { r.Self.Name = "stray"; alone(r) }, 2)
 		}, Unknown, "is named stray, not m2", "member add"},
+		"whose files were not read in time": {leftAlone(nil, func(f *Facts) {
+			f.Host.Configured = configured(1)
+			f.Host.Data = Data{Err: errStalled}
+			f.URLs = entry(2).ClientURLs
+		}), Unknown, "timed out", ""},
 		"of which only the files are known": {
 			leftAlone(three()[1:2], func(f *Facts) { onDockerHost(f); f.URLs = f.URLs[:1] }), Unknown, "member 1, which is not in|member add", "",
 		},
