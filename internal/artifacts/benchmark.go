@@ -63,5 +63,6 @@ func (f Folder) ReadBenchmark() (report.Benchmark, error) {
 func (f Folder) isOldBenchmark(runID string, before time.Time) bool {
 	b, err := f.ReadBenchmark()
 	isPruned := !exists(f.htmlReport()) && !exists(f.junit())
-	return err == nil && !isPruned && b.RunID == runID && b.FinishedAt().Before(before)
+	isThatRun := err == nil && b.RunID == runID
+	return isThatRun && !isPruned && b.FinishedAt().Before(before)
 }

@@ -43,7 +43,8 @@ func (d *Dir) Spare(source Source) (spare Spare, err error) {
 		isNeeded[newest.path] = true
 		for _, list := range []records{backups.of(newest.Source), d.withKeyCounts(snapshots.of(newest.Source))} {
 			for i, r := range list { // without a retention policy, no drop has been marked
-				isNeeded[r.path] = isNeeded[r.path] || r.KeysAfter != nil || i > 0 && r.dropsTo(list[i-1])
+				precedesDrop := r.KeysAfter != nil || i > 0 && r.dropsTo(list[i-1])
+				isNeeded[r.path] = isNeeded[r.path] || precedesDrop
 			}
 		}
 	}

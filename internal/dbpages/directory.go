@@ -160,7 +160,8 @@ func (f *File) otherNode(p *page) node {
 // collect appends the leaf elements below a node. It fails if a page does not fit, or at more than limit elements. Because the keys must
 // ascend, it fails as soon as it reaches a leaf for the second time.
 func (f *File) collect(all []element, n node, height, limit int) (_ []element, ok bool) {
-	if len(n) < headerBytes || height < 0 || n.flags() != branchFlag && n.flags() != leafFlag {
+	isTreePage := len(n) >= headerBytes && (n.flags() == branchFlag || n.flags() == leafFlag)
+	if !isTreePage || height < 0 {
 		return nil, false
 	}
 	count := 0

@@ -59,7 +59,8 @@ func (n node) elements() iter.Seq[element] {
 		previous := element{end: headerBytes + n.count()*elementBytes}
 		for i := 0; i < n.count() && previous.end <= len(n); i++ {
 			e, ok := n.element(i)
-			if !ok || e.start != previous.end || bytes.Compare(previous.key, e.key) >= 0 || !yield(e) {
+			follows := ok && e.start == previous.end && bytes.Compare(previous.key, e.key) < 0
+			if !follows || !yield(e) {
 				return
 			}
 			previous = e
@@ -91,7 +92,8 @@ func (n node) element(i int) (e element, ok bool) {
 // hasHeader reports whether data starts like the page with an ID.
 func hasHeader(data []byte, id PageID) bool {
 	flags := node(data).flags()
-	return PageID(binary.LittleEndian.Uint64(data)) == id && (flags == branchFlag || flags == leafFlag || flags == freelistFlag)
+	hasKnownType := flags == branchFlag || flags == leafFlag || flags == freelistFlag
+	return hasKnownType && PageID(binary.LittleEndian.Uint64(data)) == id
 }
 
 func (f *File) node(p *page) node { return node(f.from(p.id)[:p.size]) }
@@ -137,7 +139,8 @@ func (f *File) summarize(p *page) (valid, end int) {
 			}
 			p.records++
 		}
-		if p.hasRevisions && (!isRevision || valid > 0 && !p.last.Before(at)) {
+		isNextRevision := isRevision && (valid == 0 || p.last.Before(at))
+		if p.hasRevisions && !isNextRevision {
 			p.records = min(p.records, valid)
 			break
 		}

@@ -79,12 +79,14 @@ func conditionOf(r *pb.InternalRaftRequest, writes []write) (modRevision int64, 
 		return unconditional, true
 	}
 	success := txn.GetSuccess()
-	if len(txn.GetCompare()) != 1 || len(success) != 1 || success[0].GetRequestPut() == nil && success[0].GetRequestDeleteRange() == nil {
+	isOneWrite := len(success) == 1 && (success[0].GetRequestPut() != nil || success[0].GetRequestDeleteRange() != nil)
+	if len(txn.GetCompare()) != 1 || !isOneWrite {
 		return 0, false
 	}
 	c := txn.GetCompare()[0]
 	isOnKey := string(c.GetKey()) == string(writes[0].key) && len(c.GetRangeEnd()) == 0
-	return c.GetModRevision(), isOnKey && c.GetTarget() == pb.Compare_MOD && c.GetResult() == pb.Compare_EQUAL && c.GetModRevision() >= 0
+	requiresRevision := c.GetTarget() == pb.Compare_MOD && c.GetResult() == pb.Compare_EQUAL && c.GetModRevision() >= 0
+	return c.GetModRevision(), isOnKey && requiresRevision
 }
 
 // lastWrite is the last request that can have changed a key.
@@ -185,7 +187,8 @@ func (a *audit) mayRejectWrites() bool {
 	alarms, hasAlarms := a.directory.Bucket("alarm")
 	auth, hasAuth := a.directory.Bucket("auth")
 	isEnabled := slices.ContainsFunc(auth, func(p dbpages.Pair) bool { return string(p.Key) == "authEnabled" && string(p.Value) != "\x00" })
-	return !hasAlarms || !hasAuth || len(alarms) > 0 || isEnabled
+	isUnknown := !hasAlarms || !hasAuth
+	return isUnknown || len(alarms) > 0 || isEnabled
 }
 
 // confirmWrites marks the puts as accepted whose record is in a page that is newer than the tree, unless the request was repeated later.
