@@ -83,8 +83,8 @@ done
 	return dir
 }
 
-// renameKey is a shell command that makes a database lose the first key of the workload.
-const renameKey = `perl -pi -e 's,/w00/k000001,/w00/x000001,g' "$data/member/snap/db"`
+// renameKey is a shell command that makes a database lose a key. With seed 1, it is the first that the first worker writes.
+const renameKey = `perl -pi -e 's,/w00/k000002,/w00/x000002,g' "$data/member/snap/db"`
 
 var _ = Describe("the library of scenarios", Label("etcd", "scenario"), func() {
 	inCI := map[string]func(*invocation){
