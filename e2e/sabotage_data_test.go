@@ -18,14 +18,14 @@ import (
 )
 
 var _ = Describe("an altered database", Label("etcd", "sabotage"), func() {
-	// A db copy has no hash, so etcd restores the same altered content on all members. Only the ledger reveals the alteration.
+	// A db copy has no hash, so etcd restores the same altered content on all members. Only the ledger reveals every alteration.
 	It("used as the backup fails the drill, with a finding for each key", func(ctx SpecContext) {
 		s := runUntilDown(ctx, smallSpec(faults.Quorum, recovery.DBCopy, drill.After))
 		untouched := s.proof.Source
 		Expect(checkAltered(ctx, untouched.Path, s.proof.Ledger.Path)).To(MatchError(recovery.ErrBadStructure))
 		restorable := slices.DeleteFunc(alterations(), preventsRestore)
 		targets := alter(untouched.Path, s.proof.Ledger.Path, restorable)
-		s.proof.Source = must(offline.Check(ctx, worker(), recovery.DBCopy, untouched.Path))
+		s.proof.Source = must(offline.Check(ctx, worker(), recovery.DBCopy, untouched.Path, offline.AllowInconsistent()))
 		s.proof.Source.Member = untouched.Member
 
 		verdict := s.finish(ctx, s.rebuild(ctx))
