@@ -53,7 +53,7 @@ func checkEmbeddedEtcd(ctx context.Context, runtime host.Chosen) error {
 		}
 	case host.Docker:
 		embedded := linked.Etcd()
-		// The drill reports any other error, such as that of an official image.
+		// The drill reports any other error, such as one for an official image.
 		if _, err := runtime.Prepare(ctx, embedded.Version); err != nil && strings.Contains(err.Error(), embedded.Origin()) {
 			return fmt.Errorf("%s. A container has none of the test's files or variables. If they need any, "+
 				"set ETCD_DRILL_RUNTIME=process. The copy failed with: %w", problem, err)

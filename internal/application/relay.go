@@ -39,7 +39,7 @@ func StartRelay(ctx context.Context, names []string, useTLS bool) (*Relay, error
 	return r, nil
 }
 
-// Listen adds those of the named members that have no URL yet, also to the map that URLs has returned. Their requests are held until the
+// Listen gives each named member a URL unless it has one, and adds it to the map that URLs has returned. Its requests are held until the
 // next call to Admit.
 func (r *Relay) Listen(ctx context.Context, names []string) error {
 	for _, name := range names {

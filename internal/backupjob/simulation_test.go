@@ -58,7 +58,7 @@ type world struct {
 	// The cluster is one member with a loopback peer URL.
 	started   time.Time
 	term      uint64
-	history   uint32 // distinguishes its writes from those of any other member
+	history   uint32 // distinguishes its writes from any other member's
 	revision  int64
 	compacted int64
 	wipedAt   int // the hour

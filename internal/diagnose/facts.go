@@ -61,7 +61,7 @@ type Host struct {
 	Distribution *Distribution
 	Problems     []node.Problem
 	Supervisor   node.Supervisor
-	// Version is that of the installed etcd, and Failure comes from its log. They are read only if etcd is not running.
+	// Version is the installed etcd's version, and Failure comes from its log. They are read only if etcd is not running.
 	Version string
 	Failure node.Failure
 	Data    Data

@@ -166,10 +166,11 @@ func (c cluster) findHost() int {
 func (c *cluster) stateOfData(m Member) (state State, detail string) {
 	d := c.Host.Data
 	isOther := c.belongsToOther(m)
+	runsUnreached := d.Locked && m.State == Unreachable
 	hasRejectedUs := m.Detail != ""
 	lacksURL := c.isOutsidePeerNetwork() && len(c.strangers()) == 0
 	switch {
-	case d.Locked && m.State == Unreachable && (hasRejectedUs || lacksURL): // otherwise, silence on its own host is not the network's fault
+	case runsUnreached && (hasRejectedUs || lacksURL): // otherwise, silence on its own host is not the network's fault
 		return Unreachable, m.Detail
 	case d.Locked && m.State == Unchecked:
 		return Unchecked, "etcd is running on these files"

@@ -25,7 +25,8 @@ func (a *audit) findOrphans() string {
 			}
 		}
 	}
-	isWholeHistory := a.log != nil && len(orphans) > 0 && a.log.dropDeleted(orphans) == nil && a.log.first == 1 && a.log.StartsEmpty()
+	wasWALSearched := a.log != nil && len(orphans) > 0 && a.log.dropDeleted(orphans) == nil
+	isWholeHistory := wasWALSearched && a.log.first == 1 && a.log.StartsEmpty()
 	if len(orphans) == 0 {
 		return ""
 	}

@@ -25,7 +25,7 @@ const (
 type Failure struct {
 	// Exit describes the last run, which may be later than the message.
 	Exit exitcause.Exit
-	// Time is that of the message. It is zero if the log does not show it.
+	// Time is the message's timestamp. It is zero if the log does not show it.
 	Time time.Time
 	// Message is one line. It comes from a log, so it must be escaped before it is printed.
 	Message string

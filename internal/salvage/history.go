@@ -47,7 +47,7 @@ type keyUse struct {
 	isDeleted bool
 	// isInherited is set if a put keeps the key's value or lease, so that the WAL does not show the whole record.
 	isInherited bool
-	// lease is that of the last put.
+	// lease is the last put's lease.
 	lease int64
 }
 
