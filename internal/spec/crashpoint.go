@@ -1,11 +1,9 @@
 package spec
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/dustin/go-humanize/english"
@@ -117,20 +115,6 @@ func (s Spec) OperationArgs(version string) []string {
 		return append(args, fmt.Sprint("--snapshot-count=", oldSnapshotCount))
 	}
 	return append(args, fmt.Sprint("--snapshot-catchup-entries=", catchUpEntries))
-}
-
-// MaxLogEntries returns the number of entries by which a follower must lag to need a Raft snapshot, with the flags of OperationArgs.
-func (s Spec) MaxLogEntries(version string) uint64 {
-	flag := func(name string, otherwise uint64) uint64 {
-		value, _ := strconv.ParseUint(s.EtcdFlag(name), 10, 64) // etcd does not start with an invalid value
-		return cmp.Or(value, otherwise)
-	}
-	if isBefore36(version) {
-		const defaultCatchUpEntries = 5000
-		return flag("snapshot-count", oldSnapshotCount) + defaultCatchUpEntries + 1
-	}
-	const memorySnapshotCount = 100 // server/etcdserver/server.go
-	return memorySnapshotCount + flag("snapshot-catchup-entries", catchUpEntries) + 1
 }
 
 func isBefore36(version string) bool {

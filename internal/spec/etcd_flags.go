@@ -1,9 +1,11 @@
 package spec
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -23,6 +25,25 @@ func (s Spec) EtcdFlag(name string) string {
 		}
 	}
 	return ""
+}
+
+// MaxLogEntries returns the number of entries by which a follower must lag to need a Raft snapshot, in the given etcd version.
+func (s Spec) MaxLogEntries(version string) uint64 {
+	all := Spec{EtcdFlags: strings.ReplaceAll(strings.Join(s.OperationArgs(version), " "), "--", "") + " " + s.EtcdFlags}
+	flag := func(name string, otherwise uint64) uint64 {
+		value, _ := strconv.ParseUint(all.EtcdFlag(name), 10, 64) // etcd does not start with an invalid value
+		return cmp.Or(value, otherwise)
+	}
+	// See server/etcdserver/server.go.
+	const (
+		defaultCatchUpEntries = 5000
+		defaultSnapshotCount  = 100_000 // before 3.6
+		memorySnapshotCount   = 100
+	)
+	if isBefore36(version) {
+		return flag("snapshot-count", defaultSnapshotCount) + defaultCatchUpEntries + 1
+	}
+	return memorySnapshotCount + flag("snapshot-catchup-entries", defaultCatchUpEntries) + 1
 }
 
 var (
