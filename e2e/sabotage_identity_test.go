@@ -36,8 +36,9 @@ var _ = Describe("the old cluster's token", Label("etcd", "sabotage"), func() {
 
 		for _, name := range old.Names() {
 			Expect(verdict).To(haveFinding(verify.Damaged, finding{kind: verify.StaleID, member: name, reason: "old cluster ID"}))
+			Expect(verdict).To(haveFinding(verify.Damaged, finding{kind: verify.Unfenced, member: name, reason: "did not reject a peer request"}))
 		}
-		Expect(verdict.Findings).To(ContainElement(HaveField("Kind", verify.Unfenced)))
+		Expect(verdict.Findings).To(HaveEach(HaveField("Kind", BeElementOf(verify.StaleID, verify.Unfenced))))
 	})
 })
 

@@ -21,7 +21,7 @@ const maxHeadStart = time.Second
 
 // firstToStart returns the member that should be running before the others start, or nil if the members have data.
 func (c *Cluster) firstToStart() *Member {
-	if len(c.members) == 0 || c.spec.Disks != nil || c.spec.Kept != nil || c.members[0].started.Load() {
+	if len(c.members) == 0 || c.spec.Disks != nil || c.spec.Kept != nil || c.members[0].process.Load() != nil {
 		return nil
 	}
 	return slices.MinFunc(c.members, func(a, b *Member) int { return cmp.Compare(a.seat.PeerURL, b.seat.PeerURL) })
@@ -31,7 +31,7 @@ func (c *Cluster) firstToStart() *Member {
 func giveHeadStart(ctx context.Context, m *Member) {
 	condition := await.Condition{Name: m.Name() + " to serve its peers", Interval: 10 * time.Millisecond, Timeout: maxHeadStart}
 	_ = await.Until(ctx, condition, func(ctx context.Context) error { // the cluster also forms without a head start
-		if !m.started.Load() {
+		if m.process.Load() == nil {
 			return ErrNeverStarted
 		}
 		_, err := m.ListAsPeer(ctx)

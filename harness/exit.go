@@ -64,7 +64,7 @@ func (m *Member) Ended(ctx context.Context) (Ending, bool) {
 
 // rememberExit keeps an unexpected exit of the current process for later calls of Ended. It does not wait for a process that is running.
 func (m *Member) rememberExit(ctx context.Context) {
-	if !m.started.Load() || m.exitExpected.Load() {
+	if m.process.Load() == nil || m.exitExpected.Load() {
 		return
 	}
 	if _, err := m.Endpoint(ctx); err == nil {
@@ -106,6 +106,7 @@ func (m *Member) ExpectEnd() {
 	ctx, cancel := context.WithTimeout(context.Background(), 2*slowExitCheckTimeout)
 	defer cancel()
 	m.rememberExit(ctx)
+	m.allowExit()
 	m.exitExpected.Store(true)
 }
 

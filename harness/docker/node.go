@@ -17,6 +17,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/harness/faultydisk"
 	"github.com/etcd-drill/etcd-drill/internal/sys/assertions"
+	"github.com/etcd-drill/etcd-drill/internal/sys/goroutines"
 )
 
 // node runs etcd in a container. The container is created by the first start and then reused, so that its log covers all starts.
@@ -88,6 +89,8 @@ func (n *node) Signal(ctx context.Context, signal harness.Signal) error {
 	switch signal {
 	case harness.Terminate:
 		_, err = engine.ContainerKill(ctx, id, client.ContainerKillOptions{Signal: "SIGTERM"})
+	case goroutines.Signal:
+		_, err = engine.ContainerKill(ctx, id, client.ContainerKillOptions{Signal: "SIGQUIT"})
 	case harness.Kill:
 		if n.disk.faults().hangs.Load() {
 			err = n.killOnHangingDisk(ctx, id, func() error { return n.kill(ctx, id) })

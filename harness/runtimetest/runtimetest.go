@@ -40,6 +40,7 @@ func (s Suite) Run(t *testing.T) {
 		"names":     testNames,
 		"node":      testNodeLifecycle,
 		"frozen":    testUnresponsive(harness.Freeze, harness.Thaw, func(a harness.Abilities) error { return a.Freeze }),
+		"quit":      testQuit,
 		"broken":    testInvalidFlag,
 		"disk":      testDisk,
 		"put":       testPut,

@@ -107,7 +107,9 @@ func (r Reader) Members(
 	group, groupCtx := errgroup.WithContext(readCtx)
 	for i, m := range cluster.Members() {
 		group.Go(func() (err error) {
-			members[i], err = r.readMember(groupCtx, m, at, at.limitExtent(extent(i)))
+			members[i], err = whileRunning(groupCtx, m, func(ctx context.Context) (verify.Member, error) {
+				return r.readMember(ctx, m, at, at.limitExtent(extent(i)))
+			})
 			if err != nil {
 				return fmt.Errorf("read member %s: %w", m.Name(), err)
 			}

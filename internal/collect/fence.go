@@ -45,8 +45,12 @@ type FenceCheck struct {
 }
 
 // Observe runs the check. It returns the restarted old member, which is stopped by then, and the evidence. The member is nil if it could
-// not be started.
+// not be started, or if the new cluster has the old cluster's ID.
 func (c FenceCheck) Observe(ctx context.Context) (oldMember *harness.Member, fence *verify.Fence, err error) {
+	if !c.Removed && c.New.ID() == c.Old.ID() {
+		fence, err = c.askAsOldMember(ctx)
+		return nil, fence, err
+	}
 	before, err := fingerprintCluster(ctx, c.New, nil)
 	if err != nil {
 		return nil, nil, err
@@ -85,6 +89,22 @@ func (c FenceCheck) Observe(ctx context.Context) (oldMember *harness.Member, fen
 		return oldMember, nil, fmt.Errorf("check fencing: %w", cmp.Or(context.Cause(ctx), err))
 	}
 	return oldMember, fence, nil
+}
+
+// askAsOldMember sends the peer requests without starting the old member. It is for a new cluster that has the old cluster's ID, whose
+// responses prove that it is not fenced. The old member would join that cluster with a different Raft log, and crash itself or the other
+// members at an unpredictable moment.
+func (c FenceCheck) askAsOldMember(ctx context.Context) (*verify.Fence, error) {
+	fence := &verify.Fence{OldMember: c.Member.Name()}
+	for _, m := range c.New.Members() {
+		result := verify.FenceAnswer{Member: m.Name(), Unchanged: true}
+		c.sendPeerRequests(ctx, m, &result)
+		fence.Answers = append(fence.Answers, result)
+	}
+	if err := await.Err(ctx); err != nil { // a canceled request must not count as a member that did not respond
+		return nil, fmt.Errorf("check fencing: %w", cmp.Or(context.Cause(ctx), err))
+	}
+	return fence, nil
 }
 
 // kill kills the member, even if ctx is canceled.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+	"github.com/etcd-drill/etcd-drill/internal/sys/exitcause"
 )
 
 // fingerprint summarizes the state of a new member, which the old member must not change during the fencing check. An exit or a rejected
@@ -57,8 +58,10 @@ func fingerprintCluster(ctx context.Context, cluster *harness.Cluster, earlier [
 			return fingerprintMember(ctx, m, covered.to)
 		})
 		cancel()
+		lostByRuntime := errors.Is(err, harness.ErrRuntime) && !errors.As(err, new(*exitcause.ExitError))
+		provesNothing := lostByRuntime || errors.Is(err, await.ErrExpired) || errors.Is(err, rpctypes.ErrCompacted)
 		switch {
-		case err != nil && (ctx.Err() != nil || errors.Is(err, await.ErrExpired) || errors.Is(err, rpctypes.ErrCompacted)):
+		case err != nil && (ctx.Err() != nil || provesNothing):
 			return nil, fmt.Errorf("check fencing: %w", err)
 		case err != nil:
 			f.errText = err.Error()

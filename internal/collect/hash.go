@@ -45,6 +45,8 @@ func hashAt(ctx context.Context, client *clientv3.Client, revision int64) (membe
 
 // awaitHash is like hashAt, but connects to the member and waits for its response.
 func awaitHash(ctx context.Context, m *harness.Member, revision int64, opts ...harness.DialOption) (memberHash, error) {
+	ctx, cancel := untilExit(ctx, m)
+	defer cancel()
 	return await.Get(ctx, Request(m, "hash"), func(ctx context.Context) (memberHash, error) {
 		client, err := m.Dial(ctx, opts...)
 		if err != nil {

@@ -40,18 +40,39 @@ func Health(ctx context.Context, m *harness.Member) (harness.Health, error) {
 	return await.Get(ctx, Request(m, "status"), m.Health)
 }
 
-// untilExit returns a context that is canceled when the member exits, so that nothing waits for its response.
+// untilExit returns a context that is canceled when the member exits, so that nothing waits for its response. A member's client does that
+// by itself only for an unexpected exit, and neither for watches nor if it accepts any cluster. See harness.Member.Dial.
 func untilExit(ctx context.Context, m *harness.Member) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	go func() {
-		if exit, err := m.Wait(ctx); err == nil {
-			cancel(&exitcause.ExitError{Process: m.Name(), Code: exit.Code})
+		exit, waitErr := m.Wait(ctx)
+		if waitErr == nil {
+			cancel(&exitcause.ExitError{Process: m.Name(), Code: exit.Code, Output: m.LastLines(ctx, exitLogLines)})
+			return
+		}
+		endpoint, err := m.Endpoint(ctx)
+		if err != nil { // the runtime has lost the member, as when its pod is deleted
+			cancel(waitErr)
 			return
 		}
 		// The exit of a member that was started externally shows only at its port.
-		if endpoint, err := m.Endpoint(ctx); err == nil && harness.AwaitGone(ctx, endpoint.Client) == nil {
+		if harness.AwaitGone(ctx, endpoint.Client) == nil {
 			cancel(fmt.Errorf("nothing is listening on %s", endpoint.Client))
 		}
 	}()
 	return ctx, func() { cancel(nil) }
+}
+
+// exitLogLines is the number of log lines in the error for a member that has exited.
+const exitLogLines = 5
+
+// whileRunning calls read with the context of untilExit. If the member's exit interrupts read, the error describes the exit.
+func whileRunning[T any](ctx context.Context, m *harness.Member, read func(context.Context) (T, error)) (T, error) {
+	memberCtx, cancel := untilExit(ctx, m)
+	defer cancel()
+	result, err := read(memberCtx)
+	if err != nil && ctx.Err() == nil && memberCtx.Err() != nil {
+		err = context.Cause(memberCtx)
+	}
+	return result, err
 }

@@ -21,9 +21,11 @@ func (r Reader) States(ctx context.Context, cluster *harness.Cluster, members []
 	var wg sync.WaitGroup
 	for i, m := range cluster.Members() {
 		wg.Go(func() {
+			memberCtx, cancel := untilExit(ctx, m)
+			defer cancel()
 			request := Request(m, "leases, users and alarms")
 			request.FirstAttempt = await.DefaultPatience // there can be many leases, and the client retries each request itself
-			state, err := await.Get(ctx, request, func(ctx context.Context) (*ledger.State, error) {
+			state, err := await.Get(memberCtx, request, func(ctx context.Context) (*ledger.State, error) {
 				return r.readMemberState(ctx, m, members[i].ClusterID)
 			})
 			if err != nil { // recorded as evidence, because a member can have its keys but lack quorum

@@ -18,7 +18,8 @@ func Uncompacted(ctx context.Context, cluster *harness.Cluster, compacted int64)
 	group, ctx := errgroup.WithContext(ctx)
 	for i, m := range cluster.Members() {
 		group.Go(func() (err error) {
-			if serves[i], err = servesRevision(ctx, m, compacted-1); err != nil {
+			serves[i], err = whileRunning(ctx, m, func(ctx context.Context) (bool, error) { return servesRevision(ctx, m, compacted-1) })
+			if err != nil {
 				return fmt.Errorf("request a compacted revision from %s: %w", m.Name(), err)
 			}
 			return nil

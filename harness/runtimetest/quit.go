@@ -1,0 +1,26 @@
+package runtimetest
+
+import (
+	"errors"
+	"testing"
+
+	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+	"github.com/etcd-drill/etcd-drill/internal/sys/exitcause"
+	"github.com/etcd-drill/etcd-drill/internal/sys/goroutines"
+)
+
+// testQuit crashes a member with SIGQUIT. Nothing may keep waiting for that member.
+func testQuit(t *testing.T, rt harness.Runtime) {
+	f := newFixture(t, rt)
+	m := f.single()
+	client := m.client()
+	m.stop(goroutines.Signal)
+	_, hashErr := client.HashKV(f.ctx, client.Endpoints()[0], 0) // waits for a connection of its own
+	_, dialErr := await.Get(f.ctx, await.Request{Name: "the status"}, m.Health)
+	for _, err := range []error{hashErr, dialErr} {
+		if !errors.As(err, new(*exitcause.ExitError)) || errors.Is(err, await.ErrExpired) {
+			t.Errorf("request to a member that has crashed: got %v, want its exit", err)
+		}
+	}
+}
