@@ -7,9 +7,12 @@ import (
 	"strings"
 	"time"
 
+	clientv3 "go.etcd.io/etcd/client/v3"
+
 	"github.com/etcd-drill/etcd-drill/faults"
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
+	"github.com/etcd-drill/etcd-drill/internal/collect"
 	"github.com/etcd-drill/etcd-drill/internal/crashpoint"
 	"github.com/etcd-drill/etcd-drill/internal/interrupt"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
@@ -24,6 +27,8 @@ type crashPoint struct {
 	cluster *harness.Cluster
 	// flushed is the revision that the victim had committed to its database before the operation, or 0 if it had no data.
 	flushed int64
+	// client has logged in to a victim that is alone, which cannot serve a login while it is held at the point. It is nil otherwise.
+	client *clientv3.Client
 }
 
 func (w *crashPoint) run(ctx context.Context) error {
@@ -33,6 +38,13 @@ func (w *crashPoint) run(ctx context.Context) error {
 		return err
 	}
 	operation.Write = w.write
+	operation.Overlap = w.overlap
+	if w.cluster.Size() == 1 && !operation.StartsVictim {
+		if w.client, err = collect.Dial(ctx, w.victim()); err != nil {
+			return err
+		}
+		defer w.client.Close() //nolint:errcheck // no requests are in flight
+	}
 	if err := w.crash(ctx, operation); err != nil {
 		return err
 	}
@@ -91,7 +103,7 @@ func (w *crashPoint) crash(ctx context.Context, operation interrupt.Operation) e
 	if err := d.events.Emit(EventEntered, "%s", d.spec.Interrupt); err != nil {
 		return err
 	}
-	crash := interrupt.Crash{Victim: w.victim(), Point: point, PowerLoss: d.fault.Traits().FaultyDisks}
+	crash := interrupt.Crash{Victim: w.victim(), Point: point, PowerLoss: d.fault.Traits().FaultyDisks, Alone: w.cluster.Size() == 1}
 	recording, err := crash.During(ctx, operation)
 	if err := errors.Join(err, artifacts.WriteJSON(d.folder.FileOperations(), recording)); err != nil {
 		return fmt.Errorf("interrupt %s: %w", d.spec.Interrupt, err)

@@ -19,7 +19,8 @@ import (
 )
 
 // prepareOperation starts and fills a cluster, and returns the operation that the spec interrupts. The workload has then stopped writing,
-// because its writes would add file operations that differ in every run. Instead, each operation includes one large write.
+// because its writes would add file operations that differ in every run. Instead, each operation includes one large write, and small
+// writes follow when it has reached the point.
 func (w *crashPoint) prepareOperation(ctx context.Context) (interrupt.Operation, error) {
 	d := w.drill
 	size := d.spec.Members
@@ -203,6 +204,18 @@ func (w *crashPoint) write(ctx context.Context) error {
 	return interrupt.Request(ctx, w.victim(), "large write", func(ctx context.Context, client *clientv3.Client) error {
 		return w.workload.running.PutLarge(ctx, client, w.victim().Name())
 	})
+}
+
+// overlap makes a small write through the first member, which is the victim only if that is alone.
+func (w *crashPoint) overlap(ctx context.Context) error {
+	first := w.cluster.Members()[0]
+	put := func(ctx context.Context, client *clientv3.Client) error {
+		return w.workload.running.PutSmall(ctx, client, first.Name())
+	}
+	if w.client != nil {
+		return put(ctx, w.client)
+	}
+	return interrupt.Request(ctx, first, "small write", put)
 }
 
 func (w *crashPoint) writeWhenReady(ctx context.Context) error {

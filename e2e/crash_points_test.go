@@ -14,6 +14,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/faultydisk"
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/crashpoint"
+	"github.com/etcd-drill/etcd-drill/internal/ledger"
+	"github.com/etcd-drill/etcd-drill/internal/load"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
@@ -22,6 +24,18 @@ func recordingOf(runDir string) (recorded crashpoint.Recording) {
 	GinkgoHelper()
 	Expect(artifacts.ReadJSON(artifacts.Folder(runDir).FileOperations(), &recorded)).To(Succeed())
 	return recorded
+}
+
+// writesAtPoint returns the ledger's entries for the writes that were sent while the victim was held at the point.
+func writesAtPoint(runDir string) (entries []ledger.Entry) {
+	GinkgoHelper()
+	for entry, err := range ledger.ReadEntries(artifacts.Opener(artifacts.Folder(runDir).Ledger())) {
+		Expect(err).NotTo(HaveOccurred())
+		if len(entry.Changes) > 0 && strings.HasPrefix(string(entry.Changes[0].Key), load.SmallPrefix) {
+			entries = append(entries, entry)
+		}
+	}
+	return entries
 }
 
 var _ = Describe("rehearse --interrupt with an operation of a member", Label("cli", "etcd"), func() {
@@ -38,6 +52,9 @@ var _ = Describe("rehearse --interrupt with an operation of a member", Label("cl
 			p.expectNothingLeft(ctx)
 			operations := recordingOf(p.out).Operations
 			Expect(faultydisk.Locate(must(crashpoint.Parse(point)), operations)).To(Equal(len(operations)))
+			if !strings.Contains(flags, "--members 1") { // otherwise only the victim could acknowledge a write
+				Expect(writesAtPoint(p.out)).To(ContainElement(HaveField("Outcome", ledger.Acknowledged)))
+			}
 			crashTestPassed := And(HaveField("Check", verify.CheckCrashTest), HaveField("State", verify.Passed))
 			Expect(p.report().Verdict.Checks).To(ContainElement(crashTestPassed))
 		},

@@ -55,6 +55,7 @@ type disk struct {
 	undoLogs   map[uint64]*undoLog // files with unsynced writes, by inode number
 	dirChanges []dirChange         // directory changes since the last sync
 	recorder   recorder
+	released   string // the path of a file that the Hangs state does not affect, or empty
 
 	affectedOps  atomic.Int64        // operations delayed or failed since the state was set
 	freeBytes    int64               // space left while the disk is Full
@@ -84,12 +85,21 @@ func (d *disk) switchState(state State) error {
 	d.freeBytes = rand.Int64N(maxFreeBytes/blockBytes) * blockBytes
 	var err error
 	d.state = state
+	d.released = ""
 	if state == LostPower {
 		err = d.revert()
 		d.state = Works
 	}
 	d.changed.Broadcast()
 	return err
+}
+
+// release exempts the file from the Hangs state until the state is set again.
+func (d *disk) release(path string) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.released = path
+	d.changed.Broadcast()
 }
 
 // revert rolls back all unsynced changes, newest first. File contents are reverted before directory entries, because restoring a removed
@@ -110,7 +120,7 @@ func (d *disk) revert() (err error) {
 func (d *disk) do(ctx context.Context, op Operation, change func() syscall.Errno) syscall.Errno {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	for d.state == Hangs {
+	for d.state == Hangs && (d.released == "" || op.Path != d.released) {
 		d.changed.Wait()
 	}
 	if d.state == Fails {

@@ -47,6 +47,10 @@ type request struct {
 	KillPoint *Point `json:"killPoint,omitempty"`
 	// HangAfter is the argument of Mount.HangAfter. It accompanies StartRecording.
 	HangAfter []Step `json:"hangAfter,omitempty"`
+	// ReadRecording requests the operations that have been recorded so far.
+	ReadRecording bool `json:"readRecording,omitempty"`
+	// Release is the argument of Mount.Release.
+	Release string `json:"release,omitempty"`
 	// StopRecording stops the recording and requests the recorded operations.
 	StopRecording bool `json:"watched,omitempty"`
 }
@@ -58,7 +62,7 @@ type response struct {
 	AffectedOps int `json:"hindered,omitempty"`
 	// Hanging is set if the disk is in the Hangs state.
 	Hanging bool `json:"hanging,omitempty"`
-	// Recording is set only in response to StopRecording.
+	// Recording is set only in response to ReadRecording and StopRecording.
 	Recording Recording `json:"recording,omitzero"`
 }
 

@@ -59,6 +59,13 @@ func (d *disk) startRecording(r recorder) {
 	d.recorder.active = true
 }
 
+// readRecording returns the recording so far. Later operations are only appended to it.
+func (d *disk) readRecording() Recording {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.recorder.Recording
+}
+
 // stopRecording stops the recording and returns it.
 func (d *disk) stopRecording() Recording {
 	d.mu.Lock()

@@ -80,6 +80,10 @@ func (d *disk) handle(req request) response {
 	switch {
 	case req.StartRecording != nil:
 		d.startRecording(recorder{killAt: *req.StartRecording, killPoint: req.KillPoint, hangAfter: cursor{steps: req.HangAfter}})
+	case req.ReadRecording:
+		resp.Recording = d.readRecording()
+	case req.Release != "":
+		d.release(req.Release)
 	case req.StopRecording:
 		resp.Recording = d.stopRecording()
 	case req.SetState != "":

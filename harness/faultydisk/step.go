@@ -59,3 +59,15 @@ func (m *Mount) IsHanging(disk string) (bool, error) {
 	resp, err := m.send(request{Disk: disk})
 	return resp.Hanging, err
 }
+
+// Release lets the operations on one file of a hanging disk proceed, until the disk's state is set again. The path is an Operation.Path.
+func (m *Mount) Release(disk, path string) error {
+	_, err := m.send(request{Disk: disk, Release: path})
+	return err
+}
+
+// Recorded returns the operations that have been recorded so far, and keeps recording.
+func (m *Mount) Recorded(disk string) ([]Operation, error) {
+	resp, err := m.send(request{Disk: disk, ReadRecording: true})
+	return resp.Recording.Operations, err
+}

@@ -2,8 +2,10 @@ package faultydisk
 
 import (
 	"bytes"
+	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"syscall"
 	"testing"
 )
@@ -49,6 +51,29 @@ func TestHangAfterCountsOnlyMatchingOperationsAfterThePreviousStep(t *testing.T)
 	if string(text) != "abcd" || Locate(steps, recording.Operations) != len(recording.Operations) {
 		t.Errorf("got %q (%v) after %v, want the writes up to the point", text, err, recording.Operations)
 	}
+}
+
+func TestReleaseLetsOnlyOneFileProceed(t *testing.T) {
+	m, _, disk := open(t)
+	wal, err := os.Create(filepath.Join(disk, "wal"))
+	check(t, err)
+	check(t, m.HangAfter("m1", []Step{{Do: Create, Pattern: "db", Count: 1}}))
+	db, err := os.Create(filepath.Join(disk, "db"))
+	check(t, err)
+	check(t, m.Release("m1", "wal"))
+	blocked := make(chan error)
+	go func() { blocked <- db.Sync() }()
+	check(t, wal.Sync())
+	operations, err := m.Recorded("m1")
+	check(t, err)
+	check(t, m.Set("m1", Fails))
+	if <-blocked == nil {
+		t.Error("a file that was not released was synced")
+	}
+	if want := []Operation{{Do: Create, Path: "db"}, {Do: Sync, Path: "wal"}}; !slices.Equal(operations, want) {
+		t.Errorf("recorded %v, want %v", operations, want)
+	}
+	check(t, errors.Join(wal.Close(), db.Close()))
 }
 
 func TestPowerLossRestoresTheDataAroundTruncatedHoles(t *testing.T) {

@@ -86,12 +86,14 @@ func inDataDir(name string) bool { return strings.HasPrefix(name+"/", folder.Dat
 
 // Recording is the content of a run's operations.json.
 type Recording struct {
-	// Operations are the member's file operations, from the start of the interrupted operation until the crash.
+	// Operations are the member's file operations, from the start of the interrupted operation until the point.
 	Operations []faultydisk.Operation `json:"operations"`
 	// Points are the names that List gives to those operations.
 	Points []string `json:"points"`
 	// Reached is set if the member crashed at the requested point.
 	Reached bool `json:"reached"`
+	// Logged is set if the member went on to sync new entries to its WAL while its work was held at the point. See IdleWAL.
+	Logged bool `json:"logged,omitempty"`
 	// Missed is set if the member finished its work without reaching the point.
 	Missed bool `json:"missed,omitempty"`
 }

@@ -120,3 +120,25 @@ func TestParse(t *testing.T) {
 		}
 	}
 }
+
+func TestIdleWAL(t *testing.T) {
+	const write, sync = "write wal/0.wal", "sync wal/0.wal"
+	for name, test := range map[string]struct {
+		lines []string
+		want  string
+	}{
+		"after a sync of the database":  {[]string{write, sync, "write snap/db", "sync snap/db"}, "data/member/wal/0.wal"},
+		"after a sync of its copy":      {[]string{write, sync, "create snap/db.tmp.1", "sync snap/db.tmp.1"}, "data/member/wal/0.wal"},
+		"after a write to the database": {lines: []string{write, sync, "write snap/db"}},
+		"after a directory change":      {lines: []string{write, sync, "rename snap/db.tmp.1 snap/db"}},
+		"after a snapshot":              {lines: []string{write, sync, "sync snap/1.snap"}},
+		"after the WAL's own sync":      {lines: []string{write, sync}},
+		"with an unsynced WAL":          {lines: []string{sync, write, "sync snap/db"}},
+		"before Raft has started":       {lines: []string{"sync snap/db"}},
+		"after creating the WAL":        {lines: []string{"sync wal.tmp/0.wal", "rename wal.tmp wal", "sync snap/db"}},
+	} {
+		if got := IdleWAL(operations(test.lines...)); got != test.want {
+			t.Errorf("%s: got %q, want %q", name, got, test.want)
+		}
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"path"
 	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/etcd-drill/etcd-drill/harness/faultydisk"
 	"github.com/etcd-drill/etcd-drill/harness/folder"
@@ -122,9 +123,11 @@ var variable = regexp.MustCompile(`[0-9a-f]{16}(-[0-9a-f]{16})?|[0-9]+`)
 
 func patternOf(name string) string { return variable.ReplaceAllString(name, "*") }
 
+// database is the path of a member's database on its disk.
+const database = folder.DataName + "/member/snap/db"
+
 // WithData returns the points at which a member that started without data has received the cluster's database.
 func WithData(points []Point, operations []faultydisk.Operation) []Point {
-	database := path.Join(folder.DataName, "member/snap/db")
 	installed := slices.IndexFunc(operations, func(op faultydisk.Operation) bool { return op.To == database })
 	return slices.DeleteFunc(slices.Clone(points), func(p Point) bool { return faultydisk.Locate(p, operations) <= installed })
 }
@@ -134,4 +137,23 @@ func WithData(points []Point, operations []faultydisk.Operation) []Point {
 func (p Point) IsWrite() bool {
 	last := faultydisk.Operation{Do: p[len(p)-1].Do}
 	return !last.ChangesDirectory() && last.Do != faultydisk.Sync
+}
+
+// IdleWAL returns the path of the WAL file to which a member may append after the operations without leaving the point, or "" if the
+// whole disk must hang. The point must follow a sync of the database or of its defragmented copy, and the member must have synced its WAL
+// since it last wrote to it. At any other point, appending would hide a state that the sweep has to test:
+//   - After an operation on the WAL or a snapshot, or before Raft has started, the WAL's next change may be part of the interrupted work.
+//   - After a directory change, a sync of the WAL would make that change survive a power loss.
+//   - After a write to the database, the database can be ahead of the commit index in the WAL, which the next entry would update.
+func IdleWAL(operations []faultydisk.Operation) string {
+	index := lastIndex(0, len(operations), func(i int) bool { return path.Ext(operations[i].Path) == ".wal" })
+	if index < 0 {
+		return ""
+	}
+	wal, last := operations[index], operations[len(operations)-1]
+	isIdle := wal.Do == faultydisk.Sync && path.Ext(path.Dir(wal.Path)) != ".tmp" // a new WAL is prepared in a temporary directory
+	if isIdle && last.Do == faultydisk.Sync && strings.HasPrefix(last.Path, database) {
+		return wal.Path
+	}
+	return ""
 }

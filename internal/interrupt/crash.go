@@ -15,13 +15,15 @@ import (
 
 // Crash crashes a member at one of its file operations.
 //
-// The member's disk hangs at the point, and the member is killed a moment later. In the meantime, the member can respond to clients and
-// peers, so a response that it sends too early is exposed.
+// The member's disk hangs at the point, the cluster receives a few writes, and the member is killed. In the meantime, the member can
+// respond to clients and peers, so a response that it sends too early is exposed.
 type Crash struct {
 	Victim *harness.Member
 	Point  crashpoint.Point
 	// PowerLoss also discards what the victim has not synced.
 	PowerLoss bool
+	// Alone is set if the victim is the only member.
+	Alone bool
 }
 
 // Operation is work that a member does.
@@ -32,6 +34,8 @@ type Operation struct {
 	Run func(context.Context) error
 	// Write makes the victim apply a write.
 	Write func(context.Context) error
+	// Overlap sends a write to the cluster while the work is held at the point, and waits for the response. It is called concurrently.
+	Overlap func(context.Context) error
 }
 
 // ErrNotReached means that the member completed its work without performing the file operation at which it was to crash.
@@ -40,7 +44,7 @@ var ErrNotReached = errors.New("the crash point was not reached")
 const (
 	// commitDelay is the time after which a member has committed its last change to its database, which it does every 100 ms.
 	commitDelay = 300 * time.Millisecond
-	// respondDelay is how long the victim keeps running with a hanging disk.
+	// respondDelay is how long the victim gets to respond to a write while its disk hangs.
 	respondDelay = 50 * time.Millisecond
 	// maxExtraWrites limits the writes that follow an operation that has ended before the point. The number of Raft messages and commits in
 	// an operation varies by a few, so the last ones of one run may occur in the next run only if the member has more to do.
@@ -66,21 +70,26 @@ func (c Crash) During(ctx context.Context, op Operation) (crashpoint.Recording, 
 	if err := mount.HangAfter(disk, c.Point); err != nil {
 		return crashpoint.Recording{}, fmt.Errorf("%w: %w", harness.ErrRuntime, err)
 	}
-	err := c.runAndKill(ctx, op, func() (bool, error) { return mount.IsHanging(disk) })
+	held := &heldDisk{mount: mount, name: disk}
+	err := c.runAndKill(ctx, op, held)
 	if err == nil && c.PowerLoss {
 		err = mount.Set(disk, faultydisk.LostPower)
 	}
 	recorded, stopErr := mount.StopWatching(disk)
 	err = errors.Join(err, stopErr)
 	recording := crashpoint.Recording{Operations: recorded.Operations, Reached: err == nil, Missed: errors.Is(err, ErrNotReached)}
-	for _, point := range crashpoint.List(recorded.Operations, c.PowerLoss) {
+	if held.atPoint != nil {
+		recording.Operations = held.atPoint
+		recording.Logged = held.hasLogged(recorded.Operations)
+	}
+	for _, point := range crashpoint.List(recording.Operations, c.PowerLoss) {
 		recording.Points = append(recording.Points, point.String())
 	}
 	return recording, err
 }
 
 // runAndKill runs the operation, and kills the victim at the point.
-func (c Crash) runAndKill(ctx context.Context, op Operation, isHanging func() (bool, error)) error {
+func (c Crash) runAndKill(ctx context.Context, op Operation, disk *heldDisk) error {
 	if op.StartsVictim {
 		if err := c.Victim.Start(ctx); err != nil {
 			return fmt.Errorf("%w: %w", harness.ErrRuntime, err)
@@ -100,7 +109,7 @@ func (c Crash) runAndKill(ctx context.Context, op Operation, isHanging func() (b
 	var hangs bool
 	err := await.Until(ctx, await.Condition{Name: "the crash point", Interval: 20 * time.Millisecond}, func(context.Context) (err error) {
 		hasFinished := isClosed(finished) // read first, so that the disk's state includes all of the work
-		if hangs, err = isHanging(); err != nil {
+		if hangs, err = disk.mount.IsHanging(disk.name); err != nil {
 			return await.Permanent(fmt.Errorf("%w: %w", harness.ErrRuntime, err))
 		}
 		if !hangs && !hasFinished {
@@ -112,7 +121,7 @@ func (c Crash) runAndKill(ctx context.Context, op Operation, isHanging func() (b
 	case err != nil:
 		return err
 	case hangs:
-		await.Sleep(ctx, respondDelay)
+		return c.overlapAndKill(ctx, op, disk)
 	case runErr != nil:
 		return runErr
 	case len(c.Point) > 0:
