@@ -2,5 +2,5 @@
 // guide describes. Each file covers one disaster and reads like a runbook: start a cluster, run a workload, inject a fault, recover,
 // verify.
 //
-// The package contains only tests. docs/developers/scenarios.md lists the scenarios, and docs/ci.md explains how to select them.
+// The package contains only tests. docs/developers/scenarios.md lists the scenarios, and explains how to select them.
 package scenarios
