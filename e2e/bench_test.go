@@ -98,9 +98,12 @@ var _ = Describe("a benchmark", Label("bench", "etcd", "command:bench"), func() 
 	})
 
 	It("has no verdict if one sample has to decide a slowdown limit", func(ctx SpecContext) {
-		build := installEmbeddedEtcd()
-		p := processUser().run("bench", "--sizes", "1MiB", "--members", "1", "--count", "1",
-			"--etcd", "base="+build+",pr="+build, "--max-slowdown", "20%")
+		u := processUser()
+		for _, build := range []string{"old", "new"} { // as in the README's command
+			Expect(os.Mkdir(filepath.Join(u.home, build), 0o700)).To(Succeed())
+			Expect(os.Symlink(installEmbeddedEtcd(), filepath.Join(u.home, build, "bin"))).To(Succeed())
+		}
+		p := u.run("bench", append(readmeArgs("bench")[1:], "--sizes", "1MiB", "--members", "1", "--count", "1")...)
 		p.expectExit(ctx, 2)
 		Expect(p.Out).To(gbytes.Say(`(?s)/members=1/etcd=base 1 .*/members=1/etcd=pr 1 `))
 		Expect(p.benchmark().Comparisons).To(HaveExactElements(HaveField("Result", report.NoVerdict)))

@@ -9,19 +9,37 @@ import (
 	. "github.com/onsi/gomega"
 )
 
-// readmeCommand matches a command with one argument and an optional comment.
-var readmeCommand = regexp.MustCompile(`(?m)^etcd-drill ([a-z]+ \S+) *(?:#.*)?$`)
+// readmeArgs returns the arguments of the README's only etcd-drill command that starts with prefix. Paths in docs/ are made absolute.
+func readmeArgs(prefix string) []string {
+	GinkgoHelper()
+	command := regexp.MustCompile("(?m)(?:^|`)etcd-drill (" + regexp.QuoteMeta(prefix) + " [^`#\n]*)")
+	found := command.FindAllStringSubmatch(string(must(os.ReadFile("../README.md"))), -1)
+	Expect(found).To(HaveLen(1), "the README should have one command that starts with %q", prefix)
+	args := strings.Fields(found[0][1])
+	for i, arg := range args {
+		if strings.HasPrefix(arg, "docs/") {
+			args[i] = absolute("../" + arg)
+		}
+	}
+	return args
+}
 
-var _ = Describe("README.md", Label("cli", "etcd"), func() {
-	It("has commands that work as written", Label("smoke", "command:check"), func(ctx SpecContext) {
+// The README's benchmark runs in bench_test.go, and its Ginkgo spec in scenarios/application_test.go.
+var _ = Describe("README.md", Label("cli", "etcd", "smoke"), func() {
+	It("checks a backup", Label("command:check"), func(ctx SpecContext) {
 		u := processUser()
 		u.put("backup.db", must(os.ReadFile(kubernetesBackup)))
+		u.call(readmeArgs("check")...).expectExit(ctx, 0)
+	})
 
-		commands := readmeCommand.FindAllStringSubmatch(string(must(os.ReadFile("../README.md"))), -1)
-		Expect(commands).NotTo(BeEmpty())
-		for _, command := range commands {
-			By(command[0])
-			u.call(strings.Fields(command[1])...).expectExit(ctx, 0)
-		}
+	It("shows the scenario that scenario_test.go runs", func() {
+		path := absolute(scenarioLibrary + "/restored-twice.yaml")
+		Expect(readmeArgs("rehearse --scenario")).To(HaveExactElements("rehearse", "--scenario", path))
+		withoutComments := regexp.MustCompile(`(?m)^#.*\n`).ReplaceAllString(string(must(os.ReadFile(path))), "")
+		Expect(string(must(os.ReadFile("../README.md")))).To(ContainSubstring("```yaml\n" + withoutComments + "```"))
+	})
+
+	It("shows the drill that user_runbook_test.go runs", func() {
+		Expect(readmeArgs("rehearse --runbook")).To(HaveExactElements("rehearse", "--runbook", exampleRunbook("restore.sh")))
 	})
 })

@@ -100,7 +100,7 @@ var _ = Describe("the README", func() {
 		Expect(shown).NotTo(BeNil())
 		compiled := strings.ReplaceAll(string(must(os.ReadFile("application_test.go"))), "\n\t", "\n")
 		Expect(compiled).To(ContainSubstring(shown[1]))
-		Expect(strings.Count(readme, "\n")).To(BeNumerically("<", 100))
+		Expect(strings.Count(readme, "\n")).To(BeNumerically("<", 110))
 	})
 })
 

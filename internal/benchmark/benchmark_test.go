@@ -7,6 +7,7 @@ import (
 	"io"
 	"math/rand/v2"
 	"os"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -283,14 +284,30 @@ func TestSummaries(t *testing.T) {
 		}
 		got.WriteString("----\n")
 	}
-	const path = "testdata/summaries.txt"
+	golden(t, "testdata/summaries.txt", got.String())
+}
+
+func TestChartInTheREADME(t *testing.T) {
+	b := replayRecorded(t, comparing(30, "base", "slow"))
+	b.Machine.CPU = "AMD EPYC"
+	var svg bytes.Buffer
+	if err := report.WriteBenchmarkSVG(&svg, b); err != nil {
+		t.Fatal(err)
+	}
+	notRecorded := regexp.MustCompile(`<text [^>]*>(etcd|Runtime): .*\n|, \S+ of memory`)
+	golden(t, "../../docs/bench.svg", notRecorded.ReplaceAllString(svg.String(), ""))
+}
+
+// golden compares got with a file, which -update rewrites first.
+func golden(t *testing.T, path, got string) {
+	t.Helper()
 	if *update {
-		if err := os.WriteFile(path, got.Bytes(), 0o600); err != nil {
+		if err := os.WriteFile(path, []byte(got), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if want, err := os.ReadFile(path); err != nil || got.String() != string(want) {
-		t.Errorf("%s differs (%v; regenerate with -update). Got:\n%s", path, err, &got)
+	if want, err := os.ReadFile(path); err != nil || got != string(want) {
+		t.Errorf("%s differs (%v; regenerate with -update). Got:\n%s", path, err, got)
 	}
 }
 
