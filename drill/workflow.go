@@ -21,6 +21,8 @@ type workflow interface {
 	run(ctx context.Context) error
 	// judge records the incidents that the members' state and runErr reveal. It returns nil if an incident explains the error.
 	judge(ctx context.Context, runErr error) error
+	// explainHang follows judge, which was given runErr and returned err. It returns err, possibly with an explanation.
+	explainHang(ctx context.Context, runErr, err error) error
 	// report describes the run as far as it got.
 	report(runErr error) Report
 	// recordSupplements adds the checks in the run's report that do not describe the data to the evidence.
@@ -160,7 +162,9 @@ func (s *runState) recordNotServing(ctx context.Context, reason error, verifyDat
 	rec := s.recovery
 	// Before the members have been asked for the first write, verifying them would only report that they lack it.
 	readable := rec.Restored != nil && len(rec.Restored.Canary.SeenBy) > 0 && !errors.Is(reason, harness.ErrDiverged)
-	if readable && rec.Plan.Route.NeedsSource() {
+	// A member that has timed out and still does not respond would only make the reads time out too.
+	responsive := func() bool { return !collect.TimedOut(reason) || collect.AllRespond(ctx, rec.Restored.Cluster) }
+	if readable && rec.Plan.Route.NeedsSource() && responsive() {
 		if verdict, err := verifyData(ctx); err == nil {
 			s.verdict = verdict
 			return nil

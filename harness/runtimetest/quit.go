@@ -1,7 +1,10 @@
 package runtimetest
 
 import (
+	"context"
 	"errors"
+	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/etcd-drill/etcd-drill/harness"
@@ -10,7 +13,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/goroutines"
 )
 
-// testQuit crashes a member with SIGQUIT. Nothing may keep waiting for that member.
+// testQuit crashes a member with SIGQUIT. Its goroutines must reach the log, and nothing may keep waiting for that member.
 func testQuit(t *testing.T, rt harness.Runtime) {
 	f := newFixture(t, rt)
 	m := f.single()
@@ -23,4 +26,14 @@ func testQuit(t *testing.T, rt harness.Runtime) {
 			t.Errorf("request to a member that has crashed: got %v, want its exit", err)
 		}
 	}
+	must(t, await.Retry(f.ctx, await.Request{Name: "the goroutine dump"}, func(ctx context.Context) error {
+		log, err := m.Logs(ctx)
+		must(t, err)
+		dump, complete, err := goroutines.Read(log)
+		must(t, errors.Join(err, log.Close()))
+		if !complete || !strings.Contains(dump.String(), "etcdserver.(*EtcdServer).run") {
+			return fmt.Errorf("got %d goroutines, complete: %t, want all, including the server's", len(dump), complete)
+		}
+		return nil
+	}))
 }

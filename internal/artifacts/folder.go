@@ -128,6 +128,9 @@ func (f Folder) State(member string) string { return f.memberFile(member, "state
 // EtcdLog returns the path of a member's etcd log.
 func (f Folder) EtcdLog(node string) string { return f.memberFile(node, "etcd.log") }
 
+// Goroutines returns the path of the goroutine dump that a member printed at the end of a run that hung. It is not evidence.
+func (f Folder) Goroutines(node string) string { return f.memberFile(node, "goroutines.txt") }
+
 // Routes returns the path of the directory with one run per recovery method of a comparison.
 func (f Folder) Routes() string { return filepath.Join(string(f), "routes") }
 

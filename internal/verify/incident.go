@@ -27,10 +27,14 @@ const (
 // which may explain it.
 const IncidentCommandFailed IncidentKind = "command-failed"
 
+// IncidentHang holds an excerpt of the members' goroutine dumps. It only extends the text of the finding that it may explain.
+const IncidentHang IncidentKind = "hang"
+
 // Incident is an event that affects the verdict but does not show in the data read from the members.
 type Incident struct {
 	Kind IncidentKind `json:"kind"`
-	// Text describes an IncidentBackupFailed, IncidentBadBackup, IncidentDatabasesDiffer, IncidentSurvivorFailed or IncidentCommandFailed.
+	// Text describes an IncidentBackupFailed, IncidentBadBackup, IncidentDatabasesDiffer, IncidentSurvivorFailed, IncidentCommandFailed
+	// or IncidentHang.
 	Text string `json:"text,omitempty"`
 	// Findings are the observations behind an incident of any other kind. Their outcome is Damaged or Inconclusive.
 	Findings []Finding `json:"findings,omitempty"`
@@ -63,6 +67,8 @@ func (i Incident) apply(v Verdict) Verdict {
 		v.Findings = append(slices.Clone(v.Findings), Finding{Kind: CommandFailed, Outcome: Damaged, Text: i.Text})
 		v.FindingCount++
 		return v
+	case IncidentHang:
+		return v.withExplanation(i.Text)
 	case IncidentMisbehaved:
 		v = v.prepend(i.listFindings()...)
 	case IncidentClients:
@@ -75,6 +81,16 @@ func (i Incident) apply(v Verdict) Verdict {
 		}
 	}
 	return v.prepend(i.Findings...)
+}
+
+// withExplanation returns the verdict with further lines in the text of its first Dead finding, or else of its first finding.
+func (v Verdict) withExplanation(text string) Verdict {
+	if len(v.Findings) > 0 {
+		v.Findings = slices.Clone(v.Findings)
+		i := slices.IndexFunc(v.Findings, func(f Finding) bool { return f.Kind == Dead })
+		v.Findings[max(i, 0)].Text += "\n" + text
+	}
+	return v
 }
 
 // prepend returns the verdict with the findings in front of its own, and with the worse outcome. Each finding must be Damaged or

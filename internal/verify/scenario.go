@@ -56,6 +56,9 @@ func CombineHistories(ev Evidence, histories []Verdict) Verdict {
 		crashTest := Requirement{Check: CheckCrashTest}
 		v = v.withResults([]Result{crashTest.result("", lastCrashTest(histories))})
 	}
+	for _, incident := range ev.Incidents {
+		v = incident.apply(v)
+	}
 	ev.Format = cmp.Or(ev.Format, Format)
 	return v.withLost(ev.Lost).conclude(ev, nil)
 }

@@ -1,0 +1,47 @@
+package drill
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/etcd-drill/etcd-drill/internal/collect"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+)
+
+// explainHang implements workflow. If the run may have ended because etcd hangs, it stores the goroutine dumps of the members and adds an
+// excerpt to the finding or to err. The members exit, so nothing can read them afterward.
+func (s *runState) explainHang(ctx context.Context, runErr, err error) error {
+	d := s.drill
+	interrupted := errors.Is(ctx.Err(), context.Canceled) // a --timeout is context.DeadlineExceeded
+	handedOver := !d.events.At(EventHandedOver).IsZero()  // the members that matter are the runbook's
+	if interrupted || handedOver || s.hasFinding(verify.Ended) {
+		return err
+	}
+	passed := err == nil && s.verdict.Outcome == verify.Intact
+	timedOut := collect.TimedOut(runErr) || collect.TimedOut(err) || err != nil && ctx.Err() != nil
+	hangs := s.hasFinding(verify.Dead) || timedOut && !passed
+	// A check that got no response leaves only a finding, which does not show whether it timed out.
+	mayHang := err == nil && s.verdict.Outcome == verify.Inconclusive && s.hasFinding(verify.NoEvidence)
+	if !hangs && !mayHang {
+		return err
+	}
+	dumps := collect.DumpGoroutines(ctx, d.clusters)
+	if len(dumps) == 0 || !hangs && !dumps.HasWaiters() {
+		return err
+	}
+	text, storeErr := dumps.Store(d.folder)
+	if storeErr != nil { // reported in place of the explanation, because it must not change the result
+		text = storeErr.Error()
+	}
+	if err != nil && !s.hasFinding(verify.Dead) {
+		return fmt.Errorf("%w\n%s", err, text)
+	}
+	return errors.Join(err, s.record(verify.Incident{Kind: verify.IncidentHang, Text: text}))
+}
+
+// hasFinding reports whether the verdict has a finding of the given kind.
+func (s *runState) hasFinding(kind verify.Kind) bool {
+	return slices.ContainsFunc(s.verdict.Findings, func(f verify.Finding) bool { return f.Kind == kind })
+}
