@@ -115,8 +115,12 @@ const (
 	maxCalls = 4
 )
 
-// Waiters returns the goroutines that wait for a mutex or a semaphore in etcd's code, in the order of the dump.
+// Waiters returns the goroutines that wait for a mutex or a semaphore in etcd's code, in the order of the dump. The one that applies Raft
+// entries comes first, because it holds locks for which many others then wait.
 func (d Dump) Waiters() (groups []Waiters) {
+	if i := slices.IndexFunc(d, Goroutine.applies); i >= 0 {
+		d = slices.Concat(d[i:i+1], d[:i], d[i+1:])
+	}
 	for _, g := range d {
 		calls := g.lockedCalls()
 		if calls == "" {
@@ -134,6 +138,11 @@ func (d Dump) Waiters() (groups []Waiters) {
 		}
 	}
 	return groups
+}
+
+// applies reports whether the goroutine is applying Raft entries or a snapshot (server/etcdserver/server.go).
+func (g Goroutine) applies() bool {
+	return slices.ContainsFunc(g.Frames, func(f Frame) bool { return strings.HasSuffix(f.Function, "(*EtcdServer).applyAll") })
 }
 
 // lockedCalls returns Waiters.Calls, or "" unless a function of etcd waits for a lock. Before Go 1.20, the state of every such goroutine

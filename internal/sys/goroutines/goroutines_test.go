@@ -47,24 +47,32 @@ goroutine 11 [select]:
 go.etcd.io/etcd/server/v3/etcdserver.(*EtcdServer).run(0xc0006)
 	go.etcd.io/etcd/server/v3/etcdserver/server.go:850 +0x1
 
+goroutine 12 [sync.RWMutex.Lock]:
+go.etcd.io/etcd/server/v3/etcdserver.(*EtcdServer).applyAll(0xc0006)
+	go.etcd.io/etcd/server/v3/etcdserver/server.go:970 +0x1
+
 `
 	registers = "rax    0x736563726574\nrbx    0x0\n"
 )
 
 func TestRead(t *testing.T) {
 	dump, complete, err := Read(strings.NewReader(stacks + registers))
-	if err != nil || !complete || len(dump) != 5 {
-		t.Fatalf("got %d goroutines, complete: %t, error %v, want a complete dump of 5", len(dump), complete, err)
+	if err != nil || !complete || len(dump) != 6 {
+		t.Fatalf("got %d goroutines, complete: %t, error %v, want a complete dump of 6", len(dump), complete, err)
 	}
-	want := []Waiters{{Count: 2, Minutes: 3, Calls: "backend.(*batchTx).lock (batch_tx.go:94) < mvcc.(*store).Write"}}
+	want := []Waiters{
+		{Count: 1, Calls: "etcdserver.(*EtcdServer).applyAll (server.go:970)"},
+		{Count: 2, Minutes: 3, Calls: "backend.(*batchTx).lock (batch_tx.go:94) < mvcc.(*store).Write"},
+	}
 	if got := dump.Waiters(); !slices.Equal(got, want) {
 		t.Errorf("got waiters %+v, want %+v", got, want)
 	}
-	if text := dump.String(); strings.Contains(text, "0x") || strings.Contains(text, "entry") || !strings.Contains(text, "kvstore_txn.go:150") {
+	text := dump.String()
+	if strings.Contains(text, "0x") || strings.Contains(text, "entry") || !strings.Contains(text, "kvstore_txn.go:150") {
 		t.Errorf("got this text, want only the stacks, without arguments:\n%s", text)
 	}
-	if dump, complete, _ := Read(strings.NewReader(stacks + registers + stacks)); complete || len(dump) != 5 {
-		t.Errorf("truncated second dump: got %d goroutines, complete: %t, want an incomplete dump of 5", len(dump), complete)
+	if dump, complete, _ := Read(strings.NewReader(stacks + registers + stacks)); complete || len(dump) != 6 {
+		t.Errorf("truncated second dump: got %d goroutines, complete: %t, want an incomplete dump of 6", len(dump), complete)
 	}
 }
 
