@@ -14,6 +14,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/hunt"
+	"github.com/etcd-drill/etcd-drill/internal/sys/exitcause"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
@@ -50,6 +51,8 @@ var _ = Describe("a run that hangs", Label("etcd"), func() {
 		for _, path := range must(filepath.Glob(artifacts.Folder(report.Folder).Goroutines("*"))) {
 			Expect(string(must(os.ReadFile(path)))).To(ContainSubstring("etcdserver.(*EtcdServer).run(...)"))
 			Expect(report.Failure).To(ContainSubstring(must(filepath.Rel(report.Folder, path))))
+			log := string(must(os.ReadFile(filepath.Join(filepath.Dir(path), "etcd.log"))))
+			Expect(exitcause.Stacks(strings.Split(log, "\n"))).To(BeEmpty(), "a dump is not a crash")
 			dumped = append(dumped, filepath.Base(filepath.Dir(path)))
 		}
 		return report, dumped

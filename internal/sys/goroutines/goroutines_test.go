@@ -4,8 +4,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/etcd-drill/etcd-drill/internal/sys/exitcause"
 )
 
 const (
@@ -73,12 +71,5 @@ func TestRead(t *testing.T) {
 	}
 	if dump, complete, _ := Read(strings.NewReader(stacks + registers + stacks)); complete || len(dump) != 6 {
 		t.Errorf("truncated second dump: got %d goroutines, complete: %t, want an incomplete dump of 6", len(dump), complete)
-	}
-}
-
-func TestDumpIsNoCrash(t *testing.T) {
-	crash, err := exitcause.Crash(strings.NewReader(stacks + registers))
-	if found := exitcause.Stacks(strings.Split(stacks+registers, "\n")); err != nil || crash != "" || len(found) > 0 {
-		t.Errorf("got crash %q, stacks %+v and error %v, want none", crash, found, err)
 	}
 }
