@@ -140,6 +140,12 @@ func (c *crashTest) run(ctx context.Context) (err error) {
 	if healed.probes, err = c.exercise(ctx, underLoad); err != nil {
 		return err
 	}
+	if healed.probes.Undone != "" { // a member may hang, which the restart would repair
+		awaitReady := func(ctx context.Context) error { return c.cluster.AwaitReady(ctx, d.opts.ReadyWithin) }
+		if err := d.classifyFailure(ctx, d.confirm(ctx, c.cluster, awaitReady)); err != nil {
+			return err
+		}
+	}
 	if healed.Outage, err = c.killAndRestart(ctx); err != nil {
 		return err
 	}
@@ -310,7 +316,9 @@ func (c *crashTest) probe(ctx context.Context, probes ...load.Probe) (*verify.Us
 	var logins verify.Use
 	var wg sync.WaitGroup
 	if root := c.drill.root; root.User != "" {
-		wg.Go(func() { logins = admin.CheckLogins(collecting(ctx, "logins"), c.cluster.Members(), root) })
+		wg.Go(func() {
+			logins = admin.CheckLogins(collecting(ctx, "logins"), c.cluster.Members(), root, c.workload.running.Throttle)
+		})
 	}
 	probed := c.workload.running.RunProbes(collecting(ctx, "probes"), members, probes...)
 	result.Done = probed.Completed

@@ -50,6 +50,7 @@ func (d *Drill) runEarlyHistory(ctx context.Context, past *history.History) erro
 // member, because the disaster restarts them. It returns the resulting cluster.
 func (r *rehearsal) runLateHistory(ctx context.Context, past *history.History) (*harness.Cluster, error) {
 	d := r.drill
+	defer r.workload.running.Throttle()() // at its full rate, the workload can keep a member from catching up or a login from completing
 	if d.spec.History == "" {
 		return past.Cluster(), past.CheckLogins(ctx, past.Cluster().Members()...)
 	}

@@ -18,7 +18,16 @@ import (
 // CheckLogins checks that each member enforces the passwords and permissions that MakeUsers set up, and accepts its own tokens. The root
 // argument is the root login from before the outage. CheckLogins does not modify users or roles, because that makes etcd reload all
 // permissions, which could hide a defect.
-func CheckLogins(ctx context.Context, members []*harness.Member, root harness.Login) verify.Use {
+//
+// After a login has timed out, CheckLogins calls throttle, if it is not nil, to slow down other clients for the rest of the check.
+func CheckLogins(ctx context.Context, members []*harness.Member, root harness.Login, throttle func() (lift func())) verify.Use {
+	lift := func() {}
+	defer func() { lift() }()
+	onTimeout := sync.OnceFunc(func() {
+		if throttle != nil {
+			lift = throttle()
+		}
+	})
 	results := make([]verify.Use, len(members))
 	var wg sync.WaitGroup
 	for i, m := range members {
@@ -26,7 +35,11 @@ func CheckLogins(ctx context.Context, members []*harness.Member, root harness.Lo
 			member: m.Name(),
 			root:   root,
 			dial: func(ctx context.Context, login harness.Login) (*clientv3.Client, error) {
-				return m.Dial(ctx, harness.Patient, func(a *harness.Access) { a.Login = login }) // no request changes any data
+				client, err := m.Dial(ctx, harness.Patient, func(a *harness.Access) { a.Login = login }) // no request changes any data
+				if transient.Is(err) {
+					onTimeout()
+				}
+				return client, err
 			},
 		}
 		wg.Go(func() {

@@ -138,7 +138,12 @@ func (h *History) CheckLogins(ctx context.Context, members ...*harness.Member) e
 	if !h.authEnabled() {
 		return nil
 	}
-	result := admin.CheckLogins(ctx, members, h.Root)
+	return CheckLogins(ctx, members, h.Root)
+}
+
+// CheckLogins is like admin.CheckLogins, but returns a *ViolationError unless all checks have run and passed.
+func CheckLogins(ctx context.Context, members []*harness.Member, root harness.Login) error {
+	result := admin.CheckLogins(ctx, members, root, nil)
 	incident := verify.Incident{Kind: verify.IncidentMisbehaved}
 	for _, v := range result.Breaches {
 		incident.Findings = append(incident.Findings, verify.Finding{Kind: v.Kind, Outcome: verify.Damaged, Member: v.Member, Text: v.Text})

@@ -48,7 +48,7 @@ type Load struct {
 	sessionLease atomic.Int64  // the lock holder's most recent session lease, or 0
 	filled       chan struct{} // closed when revisions reaches Options.Keys
 
-	writing sync.RWMutex // read-locked by a worker during each write, and locked by PauseWrites
+	pace pace
 
 	stopWorkers    context.CancelFunc // prevents new requests
 	cancelRequests context.CancelFunc // cancels in-flight requests
@@ -143,13 +143,6 @@ func (l *Load) WaitForReaders(ctx context.Context) {
 		}
 		return nil
 	})
-}
-
-// PauseWrites waits until the workers' in-flight writes have returned, and blocks further writes until resume is called. Reads and watches
-// continue. The caller must call resume before it stops the workload.
-func (l *Load) PauseWrites() (resume func()) {
-	l.writing.Lock()
-	return l.writing.Unlock
 }
 
 // AwaitFilled waits until Options.Keys acknowledged writes have created a revision. It returns an error if ctx is done or the workload

@@ -42,6 +42,9 @@ func (p *prober) runWithRetries(ctx context.Context, probe Probe) error {
 		if !interrupted || len(p.violations) > 0 || attempt == probeAttempts || !p.memberResumes(ctx) {
 			return err
 		}
+		if attempt == 1 { // the workload may be what has kept the member from responding in time
+			defer p.load.Throttle()()
+		}
 		p.keySuffix = fmt.Sprintf("-%d", attempt+1)
 	}
 }

@@ -55,6 +55,9 @@ func newWorker(l *Load, index int, connections []*connection) *worker {
 
 // run sends writes until runCtx is done. An in-flight write is only canceled by requestCtx.
 func (w *worker) run(runCtx, requestCtx context.Context) {
+	// A throttled worker writes once per interval. The workers' turns are spread over it.
+	interval := time.Duration(w.load.options.Workers) * time.Second / throttledRate
+	firstTurn := time.Now().Add(time.Duration(w.index) * time.Second / throttledRate)
 	for runCtx.Err() == nil {
 		// Skip an unreachable member before sending, because a write that was never sent needs no ledger entry.
 		client, err := w.connections[w.current].readyClient(runCtx, w.load.options.RequestTimeout)
@@ -67,9 +70,11 @@ func (w *worker) run(runCtx, requestCtx context.Context) {
 			w.switchMember(runCtx)
 			continue
 		}
-		w.load.writing.RLock()
+		if !w.load.pace.begin(runCtx, time.Now().Add(interval-(time.Since(firstTurn)+interval)%interval)) {
+			return
+		}
 		entry := w.write(requestCtx, client, w.generator.next())
-		w.load.writing.RUnlock()
+		w.load.pace.end()
 		if err := w.load.record(entry); err != nil {
 			w.load.fail(err)
 			return
