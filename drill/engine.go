@@ -234,6 +234,11 @@ func (e *engine) checkStartedFor(step scenario.Step) error {
 func (e *engine) runAll(ctx context.Context, steps []scenario.Step) error {
 	startedAt := time.Now()
 	for _, step := range steps {
+		if step.PausesWriters() {
+			if err := e.pauseWriters(ctx); err != nil {
+				return err
+			}
+		}
 		before := e.state.Clone()
 		if !step.EndsHistory() { // a recovery needs the old state until it has stopped the old cluster
 			e.state.Apply(step)
@@ -278,7 +283,14 @@ func (e *engine) run(ctx context.Context, step scenario.Step, before *scenario.S
 		if e.script != nil { // a write can fail while the members elect a leader
 			return e.script.await(ctx, application.Change)
 		}
-		return e.awaitWrites(ctx, step.Writes)
+		if step.PausesWriters() {
+			return nil
+		}
+		return e.awaitWrites(ctx, step.Writes, before)
+	case scenario.Request:
+		return e.send(ctx, step.Request)
+	case scenario.Etcdutl:
+		return e.runEtcdutl(ctx, step)
 	case scenario.App:
 		return e.callScript(ctx, step.Call)
 	case scenario.Wait:

@@ -26,8 +26,8 @@ func (e *engine) inject(ctx context.Context, step scenario.Step, before *scenari
 	h := e.history
 	fault := step.Fault.Injury()
 	traits := fault.Traits()
-	if traits.Pauses && h.pausedLeader == "" {
-		h.pausedLeader = e.leaderAmong(ctx, step.Target)
+	if traits.Pauses {
+		h.pausedLeaders = append(h.pausedLeaders, e.leaderAmong(ctx, step.Target))
 	}
 	victims := e.members(step.Target)
 	others := without(e.state.Members(), step.Target)
@@ -42,6 +42,14 @@ func (e *engine) inject(ctx context.Context, step scenario.Step, before *scenari
 			}
 			return err
 		}
+	}
+	stop, err := e.startDuring(ctx, step)
+	defer stop()
+	if err != nil {
+		return fmt.Errorf("start %s: %w", step.During, err)
+	}
+	if traits.ComesBack && e.app == nil {
+		defer e.provideTraffic(ctx, slices.Concat(e.members(inSync), victims)[0])()
 	}
 	group, groupCtx := errgroup.WithContext(ctx)
 	for i, m := range victims {
@@ -79,9 +87,12 @@ func (e *engine) forget(name string) {
 // heal ends the members' faults, and restarts those that are down and have their data.
 func (e *engine) heal(ctx context.Context, names []string, before *scenario.State) error {
 	h := e.history
-	if slices.Contains(names, h.pausedLeader) && h.resumedAt.IsZero() {
-		h.resumedAt = time.Now()
+	for _, name := range names {
+		if slices.Contains(h.pausedLeaders, name) {
+			h.resumptions = append(h.resumptions, resumption{leader: name, at: time.Now()})
+		}
 	}
+	h.pausedLeaders = without(h.pausedLeaders, names)
 	group, groupCtx := errgroup.WithContext(ctx)
 	for _, name := range names {
 		injuries := e.injuries[name]

@@ -106,7 +106,7 @@ func (f *fixture) Do(ctx context.Context, text string) ([]string, error) {
 		return nil, fmt.Errorf("%w: %w", ErrUsage, err)
 	case step.Verb == scenario.App:
 		return nil, fmt.Errorf("%w: the step app calls the script of rehearse --app. In a test, call your application directly", ErrUsage)
-	case step.Verb == scenario.Writes && e.app != nil:
+	case (step.Verb == scenario.Writes || step.PausesWriters()) && e.app != nil:
 		return nil, fmt.Errorf("%w: the workload is not running. Call StartWorkload first, or let your application write", ErrUsage)
 	}
 	if err := f.do(ctx, step); err != nil {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/load"
+	"github.com/etcd-drill/etcd-drill/internal/request"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 	"github.com/etcd-drill/etcd-drill/recovery"
@@ -28,8 +29,13 @@ type scenarioHistory struct {
 	setAside          *oldData    // a copy of the last member's data, made before a fault destroyed it
 	removed           *oldData    // the data of a member that was removed while it was down
 	membershipChanged bool
-	pausedLeader      string    // the first leader that was paused
-	resumedAt         time.Time // when it was resumed
+	pausedLeaders     []string // the members that are paused, and were leaders then
+	resumptions       []resumption
+
+	requests             *request.Sender
+	resumeWriters        func()   // nil unless a step has paused the writers
+	rebuilt              []string // the members that have caught up or taken the lead since all state was last compared
+	hasUncheckedRequests bool     // a request has been sent since then
 
 	backup namedBackup // the one that its recovery restores, if any
 
@@ -37,12 +43,20 @@ type scenarioHistory struct {
 	lastStep string // set when it is closed
 }
 
+// resumption is the moment at which a paused leader was resumed.
+type resumption struct {
+	leader string
+	at     time.Time
+}
+
 // openHistory creates the directory and the drill of the next history. That drill shares the run and the site with the engine's.
 func (e *engine) openHistory() (err error) {
 	parent := e.drill
 	d := *parent
+	var users request.Users
 	if n := len(e.histories); n > 0 {
 		previous := e.histories[n-1]
+		users = previous.backup.users
 		d.spec = previous.drill.spec
 		d.spec.Seed += 2 // the same seed would reuse the IDs of leases that still exist, and a crash test takes the next one
 		d.spec.Keys = min(d.spec.Keys, extraWrites)
@@ -69,7 +83,7 @@ func (e *engine) openHistory() (err error) {
 	d.run = parent.run
 	d.site = parent.site
 	d.generation = parent.generation
-	e.history = &scenarioHistory{runState: runState{drill: &d}}
+	e.history = &scenarioHistory{runState: runState{drill: &d}, requests: newSender(&d, users)}
 	e.histories = append(e.histories, e.history)
 	// The verifier counts the age of leases from this event.
 	return d.events.Emit(EventOpened, "run %s, seed %d", d.run.ID(), d.spec.Seed)
@@ -103,6 +117,10 @@ func (e *engine) nextHistory(ctx context.Context) (err error) {
 	if h.first = e.cluster; e.app != nil {
 		return nil
 	}
+	h.rebuilt = e.state.Members()
+	if err := e.compareState(ctx); err != nil {
+		return err
+	}
 	first := e.cluster.Members()[0]
 	if h.base, err = h.drill.reader().Base(collecting(ctx, "base"), first); err != nil {
 		return fmt.Errorf("read the recovered data from %s: %w", first.Name(), err)
@@ -115,7 +133,9 @@ func (h *scenarioHistory) startWorkload(ctx context.Context, cluster *harness.Cl
 	if h.workload, err = h.drill.StartLoad(ctx, cluster, load.Mixed); err != nil {
 		return err
 	}
+	h.requests.Keys = h.workload.running.NewSingle()
 	h.workload.killLockHolder = h.workload.running.Hold(ctx)
+	defer h.workload.running.Throttle() // from now on, it is background traffic unless a step waits for it
 	return h.workload.AwaitFilled(ctx)
 }
 
@@ -161,11 +181,22 @@ func (h *scenarioHistory) observations() (seen verify.Observations) {
 	if h.workload != nil {
 		seen = h.workload.observer.Observations()
 	}
-	if !h.resumedAt.IsZero() {
-		seen.PausedLeader = h.pausedLeader
-		seen.ResumedAt = h.resumedAt
+	// The verifier excuses every lease that is lost after a resumption. In a long history, that would hide the effects of later faults.
+	isUnexplained := func(lost verify.LostLease) bool {
+		return lost.Early() && !slices.ContainsFunc(h.resumptions, resumedJustBefore(lost))
+	}
+	if len(h.resumptions) > 0 && !slices.ContainsFunc(seen.LostLeases, isUnexplained) {
+		seen.PausedLeader = h.resumptions[0].leader
+		seen.ResumedAt = h.resumptions[0].at
 	}
 	return seen
+}
+
+// resumptionWindow is how long after its resumption a paused leader is taken for the cause of a lost lease.
+const resumptionWindow = 10 * time.Second
+
+func resumedJustBefore(lost verify.LostLease) func(resumption) bool {
+	return func(r resumption) bool { return lost.SeenAt.After(r.at) && lost.SeenAt.Sub(r.at) < resumptionWindow }
 }
 
 // setVerdict takes the results of a verification. It returns errJudged if the history is not intact.
@@ -185,7 +216,7 @@ func (e *engine) verifySurvivingCluster(ctx context.Context) (err error) {
 	h := e.history
 	healed := Healed{Cluster: e.cluster, Outage: h.provenLoss.outage(h.first, h.removed)}
 	if e.app == nil {
-		if err := e.awaitWrites(ctx, extraWrites); err != nil {
+		if err := e.awaitWrites(ctx, extraWrites, e.state); err != nil {
 			return err
 		}
 		if healed.Ledger, err = h.workload.Stop(ctx); err != nil {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"sync"
 	"time"
@@ -67,9 +68,12 @@ func (e *engine) settle(ctx context.Context, step scenario.Step, startedAt time.
 		if err := e.blame(ctx, unsettled, e.awaitReady(ctx, catchingUp)); err != nil {
 			return err
 		}
-		if err := e.compareMembers(ctx); err != nil {
-			return err
-		}
+	}
+	if step.Verb == scenario.MoveLeader {
+		catchingUp = step.Target
+	}
+	if err := e.checkRebuilt(ctx, catchingUp); err != nil {
+		return err
 	}
 	if e.history.observations().Failed() {
 		return errJudged // closeHistory records them
@@ -78,6 +82,20 @@ func (e *engine) settle(ctx context.Context, step scenario.Step, startedAt time.
 		if _, err := m.Endpoint(ctx); err != nil {
 			return err // closeHistory records an exit
 		}
+	}
+	return nil
+}
+
+// checkRebuilt compares the members after some of them, of which there may be none, have caught up or taken the lead. While clients
+// write, it compares only their keys, and leaves the rest for the next pause.
+func (e *engine) checkRebuilt(ctx context.Context, names []string) error {
+	h := e.history
+	h.rebuilt = slices.Concat(without(h.rebuilt, names), names)
+	switch {
+	case h.resumeWriters != nil && len(h.rebuilt) > 0:
+		return e.compareState(ctx)
+	case len(names) > 0 && len(e.state.InSync()) > 0:
+		return e.compareMembers(ctx)
 	}
 	return nil
 }
@@ -156,14 +174,28 @@ func (e *engine) compareMembers(ctx context.Context) error {
 	return context.Cause(ctx)
 }
 
+// describeDivergence stores the events and keys that differ, if err reports that the members have diverged. No client may be writing.
+func (e *engine) describeDivergence(ctx context.Context, err error) error {
+	var violated *history.ViolationError
+	isDiverged := func(f verify.Finding) bool { return f.Kind == verify.Diverged }
+	if !errors.As(err, &violated) || !slices.ContainsFunc(violated.Incident.Findings, isDiverged) {
+		return nil
+	}
+	d := e.history.drill
+	return os.WriteFile(d.folder.Divergence(), []byte(collect.DescribeDivergence(ctx, e.only(e.state.InSync()), d.digestKey)), 0o600)
+}
+
 // violation returns the error for a misbehavior of etcd, which fails the scenario.
 func violation(kind verify.Kind, text string) error {
 	findings := []verify.Finding{{Kind: kind, Outcome: verify.Damaged, Text: text}}
 	return &history.ViolationError{Incident: verify.Incident{Kind: verify.IncidentMisbehaved, Findings: findings}}
 }
 
-// awaitWrites waits for n more acknowledged writes.
-func (e *engine) awaitWrites(ctx context.Context, n int64) error {
+// awaitWrites waits for n more acknowledged writes. before is the state before the current step.
+func (e *engine) awaitWrites(ctx context.Context, n int64, before *scenario.State) error {
+	if err := e.resumeWriters(ctx, before); err != nil {
+		return err
+	}
 	err := e.history.workload.AwaitMore(ctx, n)
 	if err != nil && ctx.Err() == nil {
 		return errors.Join(err, e.awaitQuorum(ctx, e.state)) // a stalled workload alone is not etcd's fault

@@ -12,6 +12,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/request"
 	"github.com/etcd-drill/etcd-drill/internal/scenario"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
@@ -24,6 +25,7 @@ type namedBackup struct {
 	taken     verify.Taken
 	snapshots []savedSnapshot  // empty for a database copy
 	history   *scenarioHistory // whose ledger accounts for the backup's contents
+	users     request.Users    // what the requests had done to the users in it
 }
 
 // backUp saves a snapshot or copies a database. The file stays in the work directory until the run ends.
@@ -43,6 +45,9 @@ func (e *engine) backUp(ctx context.Context, step scenario.Step) (err error) {
 		backup.source, err = d.copyDB(ctx, m)
 	} else if backup.source, err = d.BackupFrom(ctx, m); err == nil {
 		backup.snapshots = d.snapshots
+		if e.state.Healthy() { // the member has then applied every request
+			backup.users = e.history.requests.Users()
+		}
 		backup.taken = verify.Taken{From: m.ID(), Name: m.Name(), At: d.snapshots[0].requested}
 	}
 	e.backups[step.Backup] = backup

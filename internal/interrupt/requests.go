@@ -24,9 +24,12 @@ func Request(ctx context.Context, m *harness.Member, subject string, send func(c
 	return await.Retry(ctx, collect.Request(m, subject), func(ctx context.Context) error { return send(ctx, client) })
 }
 
-// commitNothing commits a Raft entry that changes no key.
-func commitNothing(ctx context.Context, client *clientv3.Client) error {
+// CommitNothing commits a Raft entry that changes no key.
+func CommitNothing(ctx context.Context, client *clientv3.Client) error {
 	_, err := client.Delete(ctx, "etcd-drill/absent")
+	if errors.Is(err, rpctypes.ErrCorrupt) { // during that alarm, etcd commits the request and then rejects it
+		return nil
+	}
 	return err
 }
 
@@ -34,7 +37,7 @@ func commitNothing(ctx context.Context, client *clientv3.Client) error {
 // a write that changes nothing through each member, which follows that member's earlier proposals. The first member comes last.
 func FlushWrites(ctx context.Context, cluster *harness.Cluster) error {
 	for _, m := range slices.Backward(cluster.Members()) {
-		if err := Request(ctx, m, "response", commitNothing); err != nil {
+		if err := Request(ctx, m, "response", CommitNothing); err != nil {
 			return err
 		}
 	}
@@ -54,7 +57,7 @@ func AdvanceLog(ctx context.Context, m *harness.Member, index uint64) error {
 		group.Go(func() error {
 			return Request(ctx, m, "response", func(ctx context.Context, client *clientv3.Client) error {
 				for ; remaining > 0; remaining-- {
-					if err := commitNothing(ctx, client); err != nil {
+					if err := CommitNothing(ctx, client); err != nil {
 						return err
 					}
 				}

@@ -64,6 +64,8 @@ func (s *State) elementary(step Step, choose Chooser) (_ []Step, err error) {
 		step.Target, err = s.resolveOne(target, choose, s.unfitToLead)
 	case Defragment:
 		step.Target, err = s.resolve(target, choose, member.unfitToRespond)
+	case Etcdutl:
+		step.Target, err = s.resolve(Everyone(), choose, func(m member) string { return cmp.Or(m.unfitToStart(), m.unfitToCopy()) })
 	case Backup, CopyDB:
 		step.Target, err = s.backupSource(step, choose)
 	case Restore, Recover:
@@ -275,7 +277,10 @@ func (s *State) restoredMembers(target Target) (names []string, err error) {
 
 // checkTransition returns the reason why an elementary step cannot lead from one state to the next.
 func checkTransition(before *State, step Step, after *State) error {
-	needsQuorum := slices.Contains([]Verb{Add, Remove, MoveLeader, Compact, Writes}, step.Verb) || step.Verb == Expect && step.Quorum
+	needsQuorum := slices.Contains([]Verb{Add, Remove, MoveLeader, Compact, Request}, step.Verb) || step.Writes > 0 || step.Quorum
+	if err := before.conditions.check(step); err != nil {
+		return err
+	}
 	switch {
 	case needsQuorum && before.Quorum() == Lost:
 		return errNoQuorum
@@ -286,8 +291,10 @@ func checkTransition(before *State, step Step, after *State) error {
 	}
 	switch step.Verb {
 	case Inject:
-		if step.Fault.Name() == "lag" && after.Quorum() == Lost {
-			return errors.New("lag needs the other members to keep accepting writes. Use pause")
+		return checkInjection(before, step, after)
+	case Request:
+		if SubjectOf(step.Request) == "learner" && !before.conditions.learner {
+			return before.checkJoinable()
 		}
 	case Partition:
 		if len(step.Target) == len(after.members) {
@@ -307,6 +314,19 @@ func checkTransition(before *State, step Step, after *State) error {
 		if !step.Quorum && before.Quorum() == Kept {
 			return errors.New("the faults in effect leave the cluster its quorum")
 		}
+	}
+	return nil
+}
+
+// checkInjection implements checkTransition for a fault.
+func checkInjection(before *State, step Step, after *State) error {
+	switch {
+	case step.Fault.Name() == "lag" && after.Quorum() == Lost:
+		return errors.New("lag needs the other members to keep accepting writes. Use pause")
+	case step.During != "" && !before.Healthy():
+		return errors.New("the option during needs a cluster without other faults. Heal it first")
+	case step.Sends() != "" && step.Fault.Traits().ComesBack:
+		return errors.New("a member that keeps running could pass the request on after any later step. Use a fault that ends its process")
 	}
 	return nil
 }

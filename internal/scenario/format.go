@@ -13,9 +13,19 @@ func (s Step) String() string {
 	value := s.Target.String()
 	switch s.Verb {
 	case Compact:
-		return s.keyword()
+		return s.Keyword()
 	case Writes:
-		value = strconv.FormatInt(s.Writes, 10)
+		if value = pauseWrites; s.Writes > 0 {
+			value = strconv.FormatInt(s.Writes, 10)
+		}
+	case Inject:
+		if s.During != "" {
+			value = fmt.Sprintf("{%s: %s, %s: %s}", optionMembers, value, optionDuring, s.During)
+		}
+	case Request:
+		value = s.Request
+	case Etcdutl:
+		value = s.Tool
 	case App:
 		value = s.Call
 	case Wait:
@@ -27,7 +37,7 @@ func (s Step) String() string {
 	case Backup, CopyDB, Restore, Recover:
 		value = s.options()
 	}
-	return s.keyword() + ": " + value
+	return s.Keyword() + ": " + value
 }
 
 // options returns the value of a step that has options, in the short form if that is enough.

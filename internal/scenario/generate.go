@@ -17,14 +17,14 @@ const (
 	maxGeneratedSteps = 15
 )
 
-// generator draws steps, and keeps those that are possible in all of its simulations, which differ in what the targets select.
+// generator draws steps, and keeps those that its builder accepts.
 type generator struct {
-	random      *rand.Rand
-	faults      []faults.Fault
-	partitions  bool
-	simulations []*simulation
-	backups     []string
-	bump        uint64 // the sum of the bumps so far
+	random     *rand.Rand
+	faults     []faults.Fault
+	partitions bool
+	builder    *Builder
+	backups    []string
+	bump       uint64 // the sum of the bumps so far
 }
 
 // Generate returns a random scenario of 5 to 15 steps that a correct etcd passes. It uses only the faults for which supports
@@ -44,7 +44,7 @@ func Generate(seed uint64, supports func(faults.Traits) bool) Scenario {
 }
 
 func newGenerator(random *rand.Rand, size int, zones []Zone, supports func(faults.Traits) bool) *generator {
-	g := &generator{random: random}
+	g := &generator{random: random, builder: NewBuilder(size, zones, random)}
 	for _, name := range faults.Names() {
 		fault, err := faults.Parse(name, faults.All)
 		switch {
@@ -58,10 +58,6 @@ func newGenerator(random *rand.Rand, size int, zones []Zone, supports func(fault
 			g.faults = append(g.faults, fault)
 		}
 	}
-	const simulations = 64
-	for range simulations {
-		g.simulations = append(g.simulations, newSimulation(size, zones, random))
-	}
 	return g
 }
 
@@ -70,9 +66,11 @@ func (g *generator) steps(n int) (steps []Step) {
 	const maxDraws = 1000
 	for range maxDraws {
 		step := g.draw()
-		if !g.try(step, len(steps) == n-1) {
+		trial := g.builder.Clone()
+		if !trial.Try(step) || len(steps) == n-1 && !trial.CanFinish() {
 			continue
 		}
+		g.builder = trial
 		if step.Verb == Backup || step.Verb == CopyDB {
 			g.backups = append(g.backups, step.Backup)
 		}
@@ -82,50 +80,6 @@ func (g *generator) steps(n int) (steps []Step) {
 		}
 	}
 	return nil
-}
-
-// try applies the step to all simulations if it is safe in each of them, and reports whether it was.
-func (g *generator) try(step Step, isLast bool) bool {
-	var next []*simulation
-	for _, current := range g.simulations {
-		trial := current.clone()
-		steps, err := trial.do(step)
-		isUsable := err == nil && isPredictable(current.state, steps)
-		if !isUsable || isLast && !trial.canFinish() {
-			return false
-		}
-		next = append(next, trial)
-	}
-	g.simulations = next
-	return true
-}
-
-func (s *simulation) clone() *simulation {
-	return &simulation{state: s.state.Clone(), random: s.random, leader: s.leader}
-}
-
-// canFinish reports whether the steps that end a scenario are possible.
-func (s *simulation) canFinish() bool {
-	_, err := s.clone().run(s.state.Ending())
-	return err == nil && !s.state.NeedsRestore()
-}
-
-// isPredictable reports whether a correct etcd completes the elementary steps in this state, regardless of timing.
-func isPredictable(state *State, steps []Step) bool {
-	return !slices.ContainsFunc(steps, func(step Step) bool {
-		switch step.Verb {
-		case Expect, MoveLeader, Compact, Defragment, Writes:
-			return state.Quorum() == Uncertain
-		case Add, Remove:
-			return state.Quorum() == Uncertain || len(state.cuts) > 0
-		case Inject: // the effect of a slow network shows only if there is traffic
-			mayLackTraffic := state.Quorum() != Kept || !state.Healthy() || len(state.members) == 1
-			return step.Fault.Traits().Bearable && mayLackTraffic
-		case Heal:
-			return state.Healthy()
-		}
-		return false
-	})
 }
 
 // draw returns a random step, which may be impossible.

@@ -216,8 +216,11 @@ func parseZones(node *yaml.Node) (zones []Zone, err error) {
 	return zones, nil
 }
 
+// etcdValuePattern matches the value of an etcd flag: a number, a duration or a Boolean.
+const etcdValuePattern = `(?:[0-9]+(?:ms|s|m)?|true|false)`
+
 // etcdSetting matches a value of etcd-flag, and captures the flag's name.
-var etcdSetting = regexp.MustCompile(`^(?:--)?([a-z-]+)=(?:[0-9]+|true|false)$`)
+var etcdSetting = regexp.MustCompile(`^(?:--)?([a-z-]+)=` + etcdValuePattern + `$`)
 
 // parseSetting returns the values for one flag. The flag itself validates most of them.
 func parseSetting(flag string, node *yaml.Node) (settings []Setting, err error) {

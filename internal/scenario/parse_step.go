@@ -23,11 +23,13 @@ const (
 	optionBump    = "bump"
 	optionMethod  = "method"
 	optionBackup  = "backup"
+	optionDuring  = "during"
 )
 
 // optionsOf returns the options of a step's long form, or nil if it has none. The first is required, and is the value of the short form.
 func optionsOf(verb Verb) []string {
 	return map[Verb][]string{
+		Inject:  {optionMembers, optionDuring},
 		Backup:  {optionName, optionFrom},
 		CopyDB:  {optionName, optionFrom},
 		Restore: {optionName, optionMembers, optionBump},
@@ -117,14 +119,20 @@ func suggestStep(given string) string {
 
 // value parses what follows the step's keyword.
 func (p stepParser) value(step *Step, node *yaml.Node) (err error) {
-	what := step.keyword()
+	what := step.Keyword()
 	switch step.Verb {
 	case Compact:
 		if !isNull(node) {
 			return errorAt(node, "compact takes no value")
 		}
 	case Writes:
-		step.Writes, err = number(node, "number of writes", maxWrites)
+		if node.Value != pauseWrites {
+			step.Writes, err = number(node, "number of writes", maxWrites)
+		}
+	case Request:
+		step.Request, err = choice(node, "request", Requests())
+	case Etcdutl:
+		step.Tool, err = choice(node, "etcdutl command", Tools())
 	case Wait:
 		step.Wait, err = duration(node)
 	case App:
@@ -140,7 +148,7 @@ func (p stepParser) value(step *Step, node *yaml.Node) (err error) {
 		}
 		step.Target = Target{name}
 		return err
-	case Backup, CopyDB, Restore, Recover:
+	case Inject, Backup, CopyDB, Restore, Recover:
 		return p.options(step, node)
 	default:
 		step.Target, err = p.target(node, what)
@@ -158,7 +166,7 @@ func (p stepParser) options(step *Step, node *yaml.Node) (err error) {
 		}
 	}
 	if fields[valid[0]] == nil {
-		return errorAt(node, "%s needs the option %s", step.Verb, valid[0])
+		return errorAt(node, "%s needs the option %s", step.Keyword(), valid[0])
 	}
 	for _, option := range valid {
 		if value := fields[option]; value != nil {
@@ -185,7 +193,12 @@ func (p stepParser) option(step *Step, option string, node *yaml.Node) (err erro
 			err = errorAt(node, "%q cannot be the name of a backup. Use a word such as nightly or before-upgrade", step.Backup)
 		}
 	case optionFrom, optionMembers:
+		if step.Verb == Inject {
+			option = step.Keyword()
+		}
 		step.Target, err = p.target(node, option)
+	case optionDuring:
+		step.During, err = choice(node, "operation", Moments())
 	case optionMethod:
 		if slices.Contains([]string{"snapshot", "snapshot-before", "db", "restore"}, node.Value) {
 			return errorAt(node, "to recover from a backup, use the step backup or copy-db, and then the step restore")

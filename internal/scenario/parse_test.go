@@ -63,6 +63,10 @@ func TestMistakesGetTheirLineAndASuggestion(t *testing.T) {
 		{file("kill: m1\n  wipe: m2", ""), 3, "same step"},
 		{file("compact: m1", ""), 2, "no value"},
 		{file("writes: many", ""), 2, "whole number"},
+		{file("request: user-ad", ""), 2, "Did you mean user-add?"},
+		{file("etcdutl: snapshot restore", ""), 2, "unknown etcdutl command"},
+		{file("kill: {during: save}", ""), 2, "kill needs the option members"},
+		{file("kill: {members: m1, during: alarm-nospace}", ""), 2, "unknown operation"},
 		{file("wait: 5", ""), 2, "with a unit"},
 		{file("expect: noquorum", ""), 2, "Did you mean no-quorum?"},
 		{file("add: spare", ""), 2, "m1 to m99"},
@@ -97,12 +101,22 @@ func TestSpellingsOfTheSameScenario(t *testing.T) {
 
 func TestImpossibleStepsAreRejected(t *testing.T) {
 	for steps, part := range map[string]string{
-		"kill: m4":                   "not a member",
-		"kill: 4":                    "more members",
-		"kill: m1; kill: m1":         "m1 is down",
-		"kill: all; kill: leader":    "no leader",
-		"kill: 2; writes: 1":         "no quorum",
-		"partition: quorum; compact": "no quorum",
+		"kill: m4":                          "not a member",
+		"kill: 4":                           "more members",
+		"kill: 2; request: key-put":         "no quorum",
+		"request: alarm-nospace; writes: 1": "while an alarm is active",
+		"request: alarm-corrupt; request: lease-grant":           "while an alarm is active",
+		"request: learner-add; replace: m1":                      "has a learner",
+		"partition: m1; request: learner-update":                 "reach each other",
+		"kill: m1; request: alarm-disarm; writes: 1; copy-db: a": "may still have an alarm",
+		"request: auth-disable; writes: 1; backup: a":            "disabled authentication",
+		"etcdutl: defrag": "still running",
+		"kill: m1; kill: {members: m2, during: save}":       "without other faults",
+		"pause: {members: m2, during: user-add}":            "ends its process",
+		"kill: m1; kill: m1":                                "m1 is down",
+		"kill: all; kill: leader":                           "no leader",
+		"kill: 2; writes: 1":                                "no quorum",
+		"partition: quorum; compact":                        "no quorum",
 		"kill: leader; pause: follower; expect: quorum":     "no quorum",
 		"kill: m1; expect: no-quorum":                       "leave the cluster its quorum",
 		"cut: [m1, m2]; expect: no-quorum":                  "leave the cluster its quorum",
@@ -148,6 +162,8 @@ func TestStepsThatCanWorkAreAccepted(t *testing.T) {
 		"kill: m1; kill: all; wipe: m1; heal: all; recover: replace",
 		"pause: m1; kill: m1; heal: m1; replace: all",
 		"partition: m3; kill: m1; expect: no-quorum; heal: m1; writes: 1; replace: m3",
+		"request: alarm-disarm; writes: 1; request: learner-add; backup: a; restore: a; replace: m1",
+		"kill: {members: all, during: lease-revoke}; writes: pause; etcdutl: defrag",
 		"slow-disk: all; expect: no-quorum",
 		"backup: a; restore: {name: a, members: 5}; backup: b; restore: a; restore: b; kill: m5",
 		"damage-log: all; copy-db: a; recover: seed",
@@ -185,10 +201,12 @@ func TestGeneratedScenariosAreValidAndUseEveryStep(t *testing.T) {
 			t.Fatalf("%v:\n%s\nwas read as\n%s", err, generated, parsed)
 		}
 		for _, step := range parsed.Steps {
-			delete(unused, step.keyword())
+			delete(unused, step.Keyword())
 		}
 	}
-	delete(unused, string(App)) // it needs a script
+	delete(unused, string(App))     // it needs a script
+	delete(unused, string(Request)) // the bug hunt draws these
+	delete(unused, string(Etcdutl))
 	for keyword, isUnused := range unused {
 		if isUnused {
 			t.Errorf("no scenario has the step %s", keyword)

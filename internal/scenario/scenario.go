@@ -65,6 +65,8 @@ const (
 	Wait       Verb = "wait"
 	Expect     Verb = "expect"
 	App        Verb = "app"
+	Request    Verb = "request"
+	Etcdutl    Verb = "etcdutl"
 )
 
 // The values of an Expect step.
@@ -73,25 +75,32 @@ const (
 	expectNoQuorum = "no-quorum"
 )
 
+// pauseWrites is the value of a Writes step that pauses the writers.
+const pauseWrites = "pause"
+
 // Step is one step of a scenario. Its verb determines which of the other fields it uses.
 type Step struct {
 	Line int // in the file; 0 if there is none
 	Verb Verb
 	// Fault is the fault of an Inject step. Its own target is ignored.
 	Fault faults.Fault
+	// During is the operation during which an Inject step strikes, or "". See Moments.
+	During string
 	// Target selects the members to act on: the source of a backup or a forced cluster, and the members of a restored cluster.
-	Target Target
-	Backup string         // the name of the backup to take or to restore
-	Method recovery.Route // of a Recover step
-	Bump   uint64         // the revision bump of a restore
-	Writes int64
-	Wait   time.Duration
-	Quorum bool   // whether an Expect step expects quorum
-	Call   string // the argument with which an App step calls the application's script
+	Target  Target
+	Backup  string         // the name of the backup to take or to restore
+	Method  recovery.Route // of a Recover step
+	Bump    uint64         // the revision bump of a restore
+	Writes  int64          // the number to wait for; 0 pauses the writers
+	Wait    time.Duration
+	Quorum  bool   // whether an Expect step expects quorum
+	Call    string // the argument with which an App step calls the application's script
+	Request string // see Requests
+	Tool    string // of an Etcdutl step; see Tools
 }
 
-// keyword returns the word that introduces the step in a file.
-func (s Step) keyword() string {
+// Keyword returns the word that introduces the step in a file.
+func (s Step) Keyword() string {
 	if s.Verb == Inject {
 		return s.Fault.Name()
 	}
@@ -115,7 +124,7 @@ func (s Step) Disrupts() bool {
 func keywords() []string {
 	words := faults.Names() // includes Partition
 	for _, verb := range []Verb{Cut, Heal, Replace, Add, Remove, MoveLeader, Compact, Defragment, Backup, CopyDB, Restore, Recover, Writes,
-		Wait, Expect, App} {
+		Wait, Expect, App, Request, Etcdutl} {
 		words = append(words, string(verb))
 	}
 	slices.Sort(words)
@@ -139,8 +148,14 @@ func settingFlags() []string {
 
 // etcdFlags returns the flags of etcd that a file may set. Others could make a member write to any path or contact any address.
 func etcdFlags() []string {
-	return []string{"election-timeout", "heartbeat-interval", "pre-vote", "snapshot-catchup-entries", "snapshot-count"}
+	return []string{
+		"backend-batch-limit", "compaction-batch-limit", "election-timeout", "heartbeat-interval", "pre-vote", "snapshot-catchup-entries",
+		"snapshot-count", "strict-reconfig-check", "watch-progress-notify-interval",
+	}
 }
+
+// IsSetting reports whether a file may set the flag.
+func IsSetting(flag string) bool { return slices.Contains(settingFlags(), flag) }
 
 // Faults returns the faults that the members must be started for, in the syntax of faults.Parse.
 func (s Scenario) Faults() string {

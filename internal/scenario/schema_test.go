@@ -4,9 +4,11 @@ import (
 	"encoding/json"
 	"flag"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/etcd-drill/etcd-drill/faults"
 	"github.com/etcd-drill/etcd-drill/harness"
 )
 
@@ -45,7 +47,7 @@ func closed(properties object, required string) object {
 }
 
 func schema() object {
-	etcdFlag := matching("(--)?(" + strings.Join(etcdFlags(), "|") + ")=([0-9]+|true|false)")
+	etcdFlag := matching("(--)?(" + strings.Join(etcdFlags(), "|") + ")=" + etcdValuePattern)
 	properties := object{
 		"name":  object{"type": "string", "maxLength": maxTitleBytes},
 		"zones": object{"type": "object", "additionalProperties": anyOf(listOf(matching(memberPattern)), object{"type": "string"})},
@@ -76,6 +78,7 @@ func schema() object {
 	root["title"] = "A scenario for etcd-drill rehearse --scenario"
 	root["definitions"] = object{
 		"target": anyOf(word, listOf(word), upTo(harness.MaxMembers)),
+		"during": object{"enum": Moments()},
 		"backup": object{"type": []string{"string", "number"}, "pattern": "^" + namePattern + "$"},
 	}
 	return root
@@ -89,17 +92,24 @@ func stepSchema() object {
 		optionMembers: ref("target"),
 		optionBump:    {"type": "integer", "minimum": 1},
 		optionMethod:  {"enum": methods()},
+		optionDuring:  ref("during"),
 	}
 	steps := object{
 		string(Compact): object{"type": "null"},
 		string(Add):     matching(memberPattern),
 		string(App):     matching(namePattern),
-		string(Writes):  upTo(maxWrites),
+		string(Writes):  anyOf(upTo(maxWrites), object{"const": pauseWrites}),
+		string(Request): object{"enum": Requests()},
+		string(Etcdutl): object{"enum": Tools()},
 		string(Wait):    matching("([0-9.]+(ms|s|m|h))+"),
 		string(Expect):  object{"enum": []string{expectQuorum, expectNoQuorum}},
 	}
 	for _, keyword := range keywords() {
-		if names := optionsOf(Verb(keyword)); names != nil {
+		verb := Verb(keyword)
+		if slices.Contains(faults.Names(), keyword) && verb != Partition {
+			verb = Inject
+		}
+		if names := optionsOf(verb); names != nil {
 			long := object{}
 			for _, name := range names {
 				long[name] = options[name]

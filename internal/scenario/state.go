@@ -11,13 +11,14 @@ import (
 
 // State is what the steps so far have done to a cluster. It follows from the steps alone, so it says what etcd must be able to do.
 type State struct {
-	members []member
-	zones   map[string][]string
-	sides   [][]string // each is separated from all other members
-	cuts    [][]string // pairs of members
-	backups map[string]backup
-	latest  string // the name of the last backup
-	history int    // the number of the current history, from 1
+	members    []member
+	zones      map[string][]string
+	sides      [][]string // each is separated from all other members
+	cuts       [][]string // pairs of members
+	backups    map[string]backup
+	latest     string // the name of the last backup
+	history    int    // the number of the current history, from 1
+	conditions conditions
 }
 
 // member is the state of one member.
@@ -58,6 +59,7 @@ func (s *State) startHistory(names []string) {
 	}
 	s.sides = nil
 	s.cuts = nil
+	s.conditions = conditions{}
 	s.history++
 }
 
@@ -152,6 +154,9 @@ func (s *State) SeparatedFrom(name string) []string {
 	return s.names(func(m member) bool { return s.separated(name, m.name) })
 }
 
+// Restorable reports whether the requests so far allow a backup, a restore or a forced cluster.
+func (s *State) Restorable() bool { return !s.conditions.unrestorable }
+
 // Healthy reports whether no fault is in effect.
 func (s *State) Healthy() bool { return len(s.names(s.hasFault)) == 0 && len(s.cuts) == 0 }
 
@@ -196,6 +201,12 @@ func (s *State) Apply(step Step) {
 		s.heal(step.Target)
 	case Add, Remove:
 		s.changeMembership(step)
+	case Request:
+		s.conditions.apply(step.Request)
+	case Writes:
+		if step.Writes > 0 && s.Healthy() && !s.conditions.authOff {
+			s.conditions.unrestorable = false
+		}
 	case Backup, CopyDB:
 		s.backups[step.Backup] = backup{history: s.history, copied: step.Verb == CopyDB}
 		s.latest = step.Backup
@@ -281,6 +292,7 @@ func (s *State) Ending() (steps []Step) {
 	if !s.Healthy() {
 		steps = append(steps, Step{Verb: Heal, Target: Everyone()})
 	}
+	steps = append(steps, s.conditions.endings()...)
 	if len(s.WithData()) < len(s.members) {
 		steps = append(steps, Step{Verb: Recover, Method: recovery.RouteReplace})
 	}

@@ -53,11 +53,27 @@ func (s Spec) checkScenario() error {
 		return InScenarioFile(s, errors.New("no step restores a backup, so the etcd version cannot change. Specify a single --etcd version"))
 	}
 	for _, step := range parsed.Steps {
-		if step.Verb == scenario.App && s.App == nil {
-			return InScenarioFile(s, &scenario.Error{Line: step.Line, Text: "the step app calls your application's script. Specify it with --app"})
+		if reason := s.unfitFor(step); reason != "" {
+			return InScenarioFile(s, &scenario.Error{Line: step.Line, Text: reason})
 		}
 	}
 	return InScenarioFile(s, parsed.Check(s.Members))
+}
+
+// Suits reports whether the spec's cluster and clients allow a step.
+func Suits(s Spec, step scenario.Step) bool { return s.unfitFor(step) == "" }
+
+// unfitFor returns the reason why the spec's cluster and clients rule out a step, or "" if they do not.
+func (s Spec) unfitFor(step scenario.Step) string {
+	switch {
+	case step.Verb == scenario.App && s.App == nil:
+		return "the step app calls your application's script. Specify it with --app"
+	case step.PausesWriters() && s.App != nil:
+		return "this step pauses the workload, so it cannot be used with --app"
+	case scenario.SubjectOf(step.Request) == "auth" && !s.Auth:
+		return "this request needs a cluster with authentication. Add \"auth: true\""
+	}
+	return ""
 }
 
 // scenarioTitle starts with the scenario's name or, if it has none, with that of its file.

@@ -1,0 +1,74 @@
+package drill
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"path"
+	"strings"
+	"time"
+
+	"golang.org/x/mod/semver"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/scenario"
+	"github.com/etcd-drill/etcd-drill/internal/sys/exitcause"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+)
+
+// toolTimeout limits one command of etcdutl on a member's data directory.
+const toolTimeout = 2 * time.Minute
+
+// runEtcdutl runs a command of the build's etcdutl on the data directories of stopped members. None may change their data, which the
+// comparison after their restart shows.
+func (e *engine) runEtcdutl(ctx context.Context, step scenario.Step) error {
+	version := e.history.drill.originalEtcd.Version
+	if semver.Compare(semver.MajorMinor("v"+version), "v3.6") < 0 && (step.Tool != scenario.ToolDefrag || strings.HasPrefix(version, "3.4.")) {
+		return fmt.Errorf("the step is impossible: etcd %s has no etcdutl %s", version, step.Tool)
+	}
+	group, ctx := errgroup.WithContext(ctx)
+	for _, m := range e.members(step.Target) {
+		group.Go(func() error { return e.runEtcdutlOn(ctx, m, step.Tool, version) })
+	}
+	return group.Wait()
+}
+
+func (e *engine) runEtcdutlOn(ctx context.Context, m *harness.Member, tool, version string) error {
+	place, err := e.history.drill.places().Place(m.Name())
+	if err != nil {
+		return err
+	}
+	args := []string{tool, "--data-dir", place.DataDir}
+	switch tool {
+	case scenario.ToolHashKV:
+		args = []string{tool, path.Join(place.DataDir, "member/snap/db")}
+	case scenario.ToolMigrate: // etcd upgrades the storage again when it starts
+		var minor int
+		if _, err := fmt.Sscanf(version, "3.%d", &minor); err != nil {
+			return fmt.Errorf("parse the etcd version %q: %w", version, err)
+		}
+		args = append(args, "--target-version", fmt.Sprintf("3.%d", minor-1))
+	}
+	ctx, cancel := context.WithTimeout(ctx, toolTimeout)
+	defer cancel()
+	var output bytes.Buffer
+	err = m.Disk().Run(ctx, harness.Command{Program: "etcdutl", Etcd: m.Etcd(), Args: func(string) []string { return args }, Output: &output})
+	if ctx.Err() != nil || !errors.As(err, new(*harness.ExitError)) {
+		return err
+	}
+	lines := strings.Split(strings.TrimSpace(output.String()), "\n")
+	problem := lines[len(lines)-1]
+	stacks := exitcause.Stacks(lines)
+	if len(stacks) > 0 {
+		problem = stacks[0].Message
+	}
+	switch cause := exitcause.Cause(0, output.String()); {
+	case cause != "":
+		return fmt.Errorf("etcdutl %s failed on %s because the test machine failed (%s): %w", tool, m.Name(), cause, err)
+	case tool == scenario.ToolMigrate && len(stacks) == 0: // it refuses if the WAL has entries of the newer version, or is elsewhere
+		return nil
+	}
+	return violation(verify.Helpless, fmt.Sprintf("etcdutl %s failed on the data directory of %s, and %v: %s", tool, m.Name(), err, problem))
+}

@@ -1,0 +1,134 @@
+package scenario
+
+import (
+	"errors"
+	"slices"
+	"strings"
+)
+
+// Requests returns the values of a Request step. The word before the first dash is the same for those that concern the same thing.
+func Requests() []string {
+	return []string{
+		"key-put", "key-put-large", "key-delete", "key-delete-range", "key-txn", RequestInvalid, RequestCompact,
+		"lease-grant", "lease-attach", "lease-detach", "lease-revoke", RequestLeaseExpire,
+		"user-add", "user-delete", "user-passwd", "user-grant-role", "user-revoke-role",
+		"role-add", "role-delete", "role-grant-permission", "role-revoke-permission",
+		RequestAuthDisable, RequestAuthEnable,
+		RequestAlarmNoSpace, RequestAlarmCorrupt, RequestAlarmDisarm,
+		RequestLearnerAdd, RequestLearnerUpdate, RequestLearnerRemove,
+		RequestFillLog,
+	}
+}
+
+// The requests that affect which other steps are possible.
+const (
+	RequestInvalid       = "key-invalid"
+	RequestCompact       = "key-compact"
+	RequestLeaseExpire   = "lease-expire"
+	RequestAuthDisable   = "auth-disable"
+	RequestAuthEnable    = "auth-enable"
+	RequestAlarmNoSpace  = "alarm-nospace"
+	RequestAlarmCorrupt  = "alarm-corrupt"
+	RequestAlarmDisarm   = "alarm-disarm"
+	RequestLearnerAdd    = "learner-add"
+	RequestLearnerUpdate = "learner-update"
+	RequestLearnerRemove = "learner-remove"
+	RequestFillLog       = "fill-log"
+)
+
+// SubjectOf returns what a request concerns, such as "lease". It returns "" for "".
+func SubjectOf(request string) string {
+	subject, _, _ := strings.Cut(request, "-")
+	return subject
+}
+
+// The maintenance during which a fault can be injected. The names are those of rehearse --during.
+const (
+	DuringCompaction      = "compaction"
+	DuringDefragmentation = "defragmentation"
+	DuringSave            = "save"
+)
+
+// Moments returns the values of a fault's option during. They include no request whose outcome decides which steps can follow.
+func Moments() []string {
+	requests := slices.DeleteFunc(Requests(), func(request string) bool {
+		isSingleWrite := !slices.Contains([]string{RequestInvalid, RequestCompact, RequestLeaseExpire}, request)
+		return !isSingleWrite || !slices.Contains([]string{"key", "lease", "user", "role"}, SubjectOf(request))
+	})
+	return append([]string{DuringCompaction, DuringDefragmentation, DuringSave}, requests...)
+}
+
+// The values of an Etcdutl step.
+const (
+	ToolDefrag  = "defrag"
+	ToolHashKV  = "hashkv"
+	ToolMigrate = "migrate"
+)
+
+// Tools returns the values of an Etcdutl step.
+func Tools() []string { return []string{ToolDefrag, ToolHashKV, ToolMigrate} }
+
+// Sends returns the request that the step sends, by itself or during its fault, or "" if there is none.
+func (s Step) Sends() string {
+	if slices.Contains(Requests(), s.During) {
+		return s.During
+	}
+	return s.Request
+}
+
+// PausesWriters reports whether the workload stops writing from this step until the next one that waits for writes.
+func (s Step) PausesWriters() bool { return s.Sends() != "" || s.Verb == Writes && s.Writes == 0 }
+
+// conditions are the effects of requests that last until another request ends them.
+type conditions struct {
+	alarm   bool
+	authOff bool
+	learner bool
+	// unrestorable is set while a member's files may have an alarm, disabled authentication or no history. A cluster that is recovered from
+	// them could not be verified.
+	unrestorable bool
+}
+
+func (c *conditions) apply(request string) {
+	switch SubjectOf(request) {
+	case "alarm":
+		c.alarm = request != RequestAlarmDisarm
+		c.unrestorable = true
+	case "auth":
+		c.authOff = request == RequestAuthDisable
+		c.unrestorable = true
+	case "learner":
+		c.learner = request != RequestLearnerRemove
+	}
+	c.unrestorable = c.unrestorable || request == RequestCompact
+}
+
+// endings returns the requests that end the conditions.
+func (c conditions) endings() (steps []Step) {
+	add := func(isInEffect bool, request string) {
+		if isInEffect {
+			steps = append(steps, Step{Verb: Request, Request: request})
+		}
+	}
+	add(c.alarm, RequestAlarmDisarm)
+	add(c.authOff, RequestAuthEnable)
+	add(c.learner, RequestLearnerRemove)
+	return steps
+}
+
+// check returns the reason why the conditions rule out an elementary step.
+func (c conditions) check(step Step) error {
+	changesKeys := slices.Contains([]string{"key", "lease"}, SubjectOf(step.Sends())) || step.Writes > 0
+	compacts := step.Verb == Compact || step.During == DuringCompaction
+	usesFiles := step.Verb == Backup || step.Verb == CopyDB || step.EndsHistory()
+	switch {
+	case c.alarm && (changesKeys || compacts):
+		return errors.New("etcd rejects this while an alarm is active. Add \"request: " + RequestAlarmDisarm + "\" first")
+	case c.learner && (step.Verb == Add || step.Verb == Remove):
+		return errors.New("the members cannot change while the cluster has a learner. Add \"request: " + RequestLearnerRemove + "\" first")
+	case c.unrestorable && usesFiles:
+		return errors.New("a member's files may still have an alarm, disabled authentication or no history, which cannot be verified " +
+			"after a recovery. End that and heal all members, and then add a writes step")
+	}
+	return nil
+}
