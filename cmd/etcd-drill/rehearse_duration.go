@@ -27,7 +27,7 @@ type durationFlags struct {
 
 func (d *durationFlags) add(flags *pflag.FlagSet) {
 	durationVar(flags, &d.duration, "duration", 0,
-		"run rehearsals with random settings for this duration (for example, 10m), stopping at the first failure")
+		"run random scenarios and rehearsals for this duration (for example, 10m), stopping at the first failure")
 	flags.Var(&d.shard, "shard", "run only shard I of N, so that CI jobs can split the rehearsals of --duration or --interrupt")
 	markAdvanced(flags, "shard")
 	d.huntFlags.add(flags)
@@ -42,9 +42,14 @@ const (
 	// randomRehearsalTimeout is the default for --timeout with --duration. The rehearsals are short, and one that hangs must not
 	// consume the whole duration.
 	randomRehearsalTimeout = 5 * time.Minute
+	// timeoutsPerSequence multiplies --timeout for a sequence, which does the work of several rehearsals.
+	timeoutsPerSequence = 3
 	// maxWithoutVerdict is the number of consecutive rehearsals without a verdict that ends the run. They probably have a common cause, such
 	// as an etcd that does not start.
 	maxWithoutVerdict = 5
+	// pointsPerRehearsal and pointsPerSequence are the groups of crash points that follow each draw, in proportion to its cost.
+	pointsPerRehearsal = 0.5
+	pointsPerSequence  = 1
 )
 
 // validateDuration checks the flags for --duration and sets their defaults.
@@ -115,11 +120,27 @@ func (r *rehearseCommand) newExplorer(flags *pflag.FlagSet, machine explore.Mach
 		}
 		return flags.Changed(d.Name)
 	}
-	explorer, err := explore.New(explore.Config{Seed: r.spec.Seed, Shard: r.shard, Machine: machine, IsFixed: isFixed, Parse: parse})
+	cfg := explore.Config{Seed: r.spec.Seed, Shard: r.shard, Machine: machine, IsFixed: isFixed, Parse: parse}
+	if !r.describesDisaster(flags) {
+		cfg.ParseCluster = func(args []string) (drill.Spec, error) {
+			drawn = *r
+			err := drawnFlags.Parse(args)
+			return drawn.spec, err
+		}
+	}
+	explorer, err := explore.New(cfg)
 	if err != nil {
 		return nil, usage(err)
 	}
 	return explorer, nil
+}
+
+// describesDisaster reports whether the user has fixed something about the disaster, the recovery or its result. A sequence has many of
+// each, so it could not honor that.
+func (r *rehearseCommand) describesDisaster(flags *pflag.FlagSet) bool {
+	fixed := firstGiven(flags, append(flagsThatStepsReplace(), "verify", "verify-timeout", "rto", "rpo", "max-lost")...)
+	changesVersion := r.spec.RestoreEtcd != "" && r.spec.RestoreEtcd != r.spec.Etcd
+	return fixed != "" || changesVersion || r.spec.Workload == drill.Idle
 }
 
 // fixedArgs returns the user's flags that a replay needs.
@@ -176,8 +197,9 @@ var errNoVerdicts = fmt.Errorf("stopped early, because %d rehearsals in a row ha
 // least one, and lets the last one finish, because a rehearsal that is waiting for a stuck cluster is about to report a failure.
 func (e *exploration) runUntil(ctx context.Context, deadline time.Time) error {
 	withoutVerdict := 0
-	for round := 1; withoutVerdict < maxWithoutVerdict; round++ {
-		outcomes, err := e.runRound(ctx, round)
+	e.pointsDue = pointsPerRehearsal
+	for withoutVerdict < maxWithoutVerdict {
+		outcomes, err := e.runRound(ctx)
 		hasFailed := slices.ContainsFunc(outcomes, func(o outcome) bool { return o.result == report.Failed && o.class != hunt.Known })
 		if err != nil || hasFailed && !e.keepGoing || !time.Now().Before(deadline) {
 			return err
@@ -191,9 +213,10 @@ func (e *exploration) runUntil(ctx context.Context, deadline time.Time) error {
 	return errNoVerdicts
 }
 
-// runRound runs one rehearsal or, in the second of every three rounds, as many crash points as can run concurrently.
-func (e *exploration) runRound(ctx context.Context, round int) ([]outcome, error) {
-	if round%3 == 2 || e.explorer == nil {
+// runRound runs one sequence or rehearsal, or as many crash points as can run concurrently.
+func (e *exploration) runRound(ctx context.Context) ([]outcome, error) {
+	if e.pointsDue >= 1 || e.explorer == nil {
+		e.pointsDue--
 		if points := e.points.Next(concurrentPoints()); len(points) > 0 {
 			outcomes, err := e.rehearsePoints(ctx, points)
 			for _, o := range outcomes {
@@ -203,6 +226,11 @@ func (e *exploration) runRound(ctx context.Context, round int) ([]outcome, error
 		}
 	}
 	rehearsal := e.explorer.Next()
+	e.pointsDue = max(e.pointsDue, 0) + pointsPerRehearsal
+	if rehearsal.Steps != nil {
+		e.pointsDue += pointsPerSequence - pointsPerRehearsal
+		rehearsal.Spec.Scenario = e.caseOf(rehearsal).File()
+	}
 	number := len(e.reports) + 1
 	e.console.begin(position{number: number}, fmt.Sprintf("rehearsal %d: %s", number, rehearsal.Spec.Title()))
 	o := e.rehearse(ctx, rehearsal, e.optionsFor(number))

@@ -13,8 +13,10 @@ import (
 	"github.com/etcd-drill/etcd-drill/faults"
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/explore"
+	"github.com/etcd-drill/etcd-drill/internal/hunt"
+	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/scenario"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
-	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
 // capableMachine supports every fault and setting.
@@ -60,7 +62,7 @@ func TestReplayCommandDescribesTheDrawnRehearsal(t *testing.T) {
 		args := "--duration 1m --seed 1 " + fixed
 		r, flags := parseRehearse(t, strings.Fields(args)...)
 		_, drawn := drawRehearsals(t, capableMachine, 6, args)
-		for _, rehearsal := range drawn {
+		for _, rehearsal := range slices.DeleteFunc(drawn, func(r explore.Rehearsal) bool { return r.Steps != nil }) {
 			command := slices.Concat(r.fixedArgs(flags), rehearsal.Args, []string{"--seed", strconv.FormatUint(rehearsal.Spec.Seed, 10)})
 			replay, replayFlags := parseRehearse(t, command...)
 			specs, err := replay.specs(replayFlags)
@@ -86,10 +88,14 @@ func TestUnsupportedValuesAreSkipped(t *testing.T) {
 		Abilities:    harness.Abilities{Isolate: unsupported, Cut: unsupported, FaultyDisks: unsupported},
 		EtcdVersions: []string{"3.5.21", "3.7.4"},
 	}
-	explorer, drawn := drawRehearsals(t, machine, 60, "--seed 3")
+	explorer, drawn := drawRehearsals(t, machine, 24, "--seed 3")
 	for _, r := range drawn {
 		s := r.Spec
-		needsNewerEtcd := s.HasEpisode(spec.EpisodeDowngrade) || s.EtcdFlag("snapshot-catchup-entries") != ""
+		if r.Steps != nil {
+			s.Scenario = scenario.Scenario{Steps: r.Steps}.String()
+		}
+		needsNewerEtcd := s.HasEpisode(spec.EpisodeDowngrade) || s.EtcdFlag("snapshot-catchup-entries") != "" ||
+			strings.Contains(s.Scenario, "etcdutl") || strings.Contains(s.Scenario, scenario.RequestInvalid)
 		if s.FaultTraits().Unable(machine.Abilities) != nil || needsNewerEtcd {
 			t.Errorf("%v cannot run on this machine", r.Args)
 		}
@@ -105,50 +111,66 @@ func TestShardsSplitOneSequence(t *testing.T) {
 	for index := range shards + 1 { // 0 is the same shard as the last one
 		_, part := drawRehearsals(t, capableMachine, 4, "--seed 4 --shard "+strconv.Itoa(index)+"/3")
 		for i, r := range part {
-			if want := all[i*shards+(index+shards-1)%shards]; r.Spec != want.Spec {
+			if want := all[i*shards+(index+shards-1)%shards]; r.Spec != want.Spec || len(r.Steps) != len(want.Steps) {
 				t.Errorf("shard %d, rehearsal %d: got %v, want %v", index, i+1, r.Args, want.Args)
 			}
 		}
 	}
 }
 
-// A slow machine runs about 20 rehearsals in ten minutes.
-func TestRareSituationsAreDrawnEarly(t *testing.T) {
-	situations := map[string]func(drill.Spec) bool{
-		"a stalled leader": func(s drill.Spec) bool { return s.Fault == "hang-disk" && s.Lose == faults.Leader && s.Members >= 3 },
-		"a full disk":      func(s drill.Spec) bool { return s.Fault == "full-disk" && s.During == drill.Defragmentation },
-		"a replayed promotion": func(s drill.Spec) bool {
-			return s.HasEpisode(spec.EpisodePromote) && s.HasEpisode(spec.EpisodeRestart) && s.EtcdFlag("snapshot-count") == ""
-		},
-		"a killed idle survivor": func(s drill.Spec) bool {
-			return s.Route == recovery.RouteForce && s.Survivors == drill.Killed && s.Workload == drill.Idle
-		},
-		"a learner in the survivor's WAL": func(s drill.Spec) bool {
-			return s.Route == recovery.RouteForce && s.HasEpisode(spec.EpisodeLearner) && s.EtcdFlag("snapshot-count") == ""
-		},
-		"a learner in the survivor's Raft snapshot": func(s drill.Spec) bool {
-			return s.Route == recovery.RouteForce && s.HasEpisode(spec.EpisodeLearner) && s.EtcdFlag("snapshot-count") != ""
-		},
-		"users in the Raft snapshot of a restored member": func(s drill.Spec) bool {
-			return s.Route == recovery.RouteSeed && s.Auth && s.Members > 1 && s.RestoreMembers != 1
-		},
-		"users in the Raft snapshot of a running cluster": func(s drill.Spec) bool {
-			joins := s.HasEpisode(spec.EpisodePromote) || s.HasEpisode(spec.EpisodeReplace)
-			return joins && s.Auth && s.EtcdFlag("snapshot-count") != "" && s.EtcdFlag("snapshot-catchup-entries") != ""
-		},
-	}
-	for seed := range 20 {
-		_, drawn := drawRehearsals(t, capableMachine, 12, "--seed "+strconv.Itoa(seed))
-		for name, occurs := range situations {
-			if !slices.ContainsFunc(drawn, func(r explore.Rehearsal) bool { return occurs(r.Spec) }) {
-				t.Errorf("seed %d: the first %d rehearsals do not include %s", seed, len(drawn), name)
+func TestSequencesAreValidAndReplayable(t *testing.T) {
+	oldMachine := explore.Machine{Abilities: capableMachine.Abilities, EtcdVersions: []string{"3.5.21"}}
+	for _, fixed := range []string{"", "--members 1", "--members 2 --load heavy", "--auth=false --value-size 4Ki --etcd-flag max-wals=3"} {
+		for _, machine := range []explore.Machine{capableMachine, oldMachine} {
+			r, flags := parseRehearse(t, strings.Fields("--duration 1m --seed 1 "+fixed)...)
+			_, drawn := drawRehearsals(t, machine, 3, "--seed 1 "+fixed)
+			for _, sequence := range slices.DeleteFunc(drawn, func(r explore.Rehearsal) bool { return r.Steps == nil }) {
+				c := (&exploration{sharedArgs: r.fixedArgs(flags)}).caseOf(sequence)
+				finished := hunt.Rehearsal{Case: c, Report: report.Report{Folder: t.TempDir()}}
+				if _, err := hunt.New(nil).Add(finished); err != nil {
+					t.Fatal(err)
+				}
+				replay, replayFlags := parseRehearse(t, finished.Replay().Args()...)
+				got, _, err := replay.readScenario(replay.scenario, replayFlags)
+				want := sequence.Spec
+				want.Scenario = c.File()
+				want.ScenarioFile = got.ScenarioFile
+				if err != nil || got != want || len(sequence.Steps) < 20 {
+					t.Fatalf("%s: got %+v, %v; want %+v", finished.Replay(), got, err, want)
+				}
 			}
 		}
 	}
 }
 
+func TestFlagsThatDescribeADisasterRuleOutSequences(t *testing.T) {
+	for _, fixed := range []string{"--fault kill", "--history=", "--load idle", "--max-lost 5", "--etcd 3.6,3.7", "--verify true"} {
+		if _, drawn := drawRehearsals(t, capableMachine, 1, "--seed 1 "+fixed); drawn[0].Steps != nil {
+			t.Errorf("%s: got a sequence", fixed)
+		}
+	}
+}
+
+// Twelve draws take about a quarter of an hour.
+func TestAShortHuntUsesMostFaultsAndRequests(t *testing.T) {
+	for seed := range 3 {
+		explorer, drawn := drawRehearsals(t, capableMachine, 12, "--seed "+strconv.Itoa(seed))
+		var missing []string
+		for _, setting := range explorer.Coverage(drawn).Settings {
+			for _, count := range setting.Values {
+				if count.Rehearsals == 0 && (setting.Name == "step" || setting.Name == "request") {
+					missing = append(missing, count.Value)
+				}
+			}
+		}
+		if len(missing) > 4 {
+			t.Errorf("seed %d: no sequence has %v", seed, missing)
+		}
+	}
+}
+
 func TestEveryValueIsDrawn(t *testing.T) {
-	explorer, drawn := drawRehearsals(t, capableMachine, 150, "--seed 5")
+	explorer, drawn := drawRehearsals(t, capableMachine, 150, "--seed 5 --max-lost 5")
 	for _, setting := range explorer.Coverage(drawn).Settings {
 		for _, count := range setting.Values {
 			if count.Rehearsals == 0 {

@@ -32,6 +32,7 @@ type exploration struct {
 	hunt       *hunt.Hunt
 	keepGoing  bool
 	sharedArgs []string // the arguments that all replay commands have
+	pointsDue  float64  // the groups of crash points that precede the next draw
 
 	reports        []report.Report
 	replayCommands []string // the replay command for each report
@@ -166,15 +167,15 @@ func (e *exploration) record(ctx context.Context, o *outcome) error {
 		return cmp.Or(o.err, context.Cause(ctx))
 	}
 	number := len(e.reports) + 1
-	args := slices.Concat(rehearsal.Args, []string{"--seed", strconv.FormatUint(rehearsal.Spec.Seed, 10)})
-	command := hunt.NewCommand(slices.Concat(e.sharedArgs, args))
+	finished := hunt.Rehearsal{Number: number, Case: e.caseOf(rehearsal), Report: result}
 	e.reports = append(e.reports, result)
-	e.replayCommands = append(e.replayCommands, command.String())
+	e.replayCommands = append(e.replayCommands, finished.Replay().String())
 	if result.Result() == report.Passed {
 		e.passed = append(e.passed, rehearsal)
 	}
-	class, huntErr := e.hunt.Add(hunt.Rehearsal{Number: number, Command: command, Report: result})
-	line := report.Drawn{Number: number, Result: result.Result(), Known: class == hunt.Known, Flags: shell.Join(args...)}
+	class, huntErr := e.hunt.Add(finished)
+	line := report.Drawn{Number: number, Result: result.Result(), Known: class == hunt.Known, Flags: shell.Join(drawnArgs(rehearsal)...)}
+	line.Steps = len(rehearsal.Steps)
 	line.Elapsed = o.elapsed
 	line.PassedWithoutRestore = result.PassedWithoutRestore()
 	printErr := e.print(ctx, result, line, class == hunt.Fresh || result.Result() == report.NoVerdict)
@@ -186,10 +187,24 @@ func (e *exploration) record(ctx context.Context, o *outcome) error {
 	return errors.Join(o.err, context.Cause(ctx), huntErr, printErr, e.discard(result, class))
 }
 
+// drawnArgs returns the arguments that were drawn for a rehearsal.
+func drawnArgs(r explore.Rehearsal) []string {
+	return slices.Concat(r.Args, []string{"--seed", strconv.FormatUint(r.Spec.Seed, 10)})
+}
+
+// caseOf returns everything that is needed to run a rehearsal again.
+func (e *exploration) caseOf(r explore.Rehearsal) hunt.Case {
+	return hunt.Case{Command: hunt.NewCommand(slices.Concat(e.sharedArgs, drawnArgs(r))), Steps: r.Steps}
+}
+
 // run runs one rehearsal with the --timeout limit. It returns an error only if no further rehearsal can run.
 func (e *exploration) run(ctx context.Context, spec drill.Spec, opts drill.Options) (report.Report, error) {
 	e.flags.verifyFlags.apply(&opts)
-	ctx, cancel := context.WithTimeoutCause(ctx, e.flags.timeout, timeoutError(e.flags.timeout))
+	timeout := e.flags.timeout
+	if spec.Scenario != "" {
+		timeout *= timeoutsPerSequence
+	}
+	ctx, cancel := context.WithTimeoutCause(ctx, timeout, timeoutError(timeout))
 	defer cancel()
 	result, err := drill.Rehearse(ctx, spec, opts)
 	if !hasStarted(result) {

@@ -30,7 +30,7 @@ func (h *huntFlags) add(flags *pflag.FlagSet) {
 	flags.StringVar(&h.known, "known", "", "file of known findings, which do not stop or fail the run. Requires --duration or --interrupt")
 	flags.BoolVar(&h.keepGoing, "keep-going", false, "continue after a failure, and group equal findings. Requires --duration")
 	durationVar(flags, &h.shrink, "shrink", 0,
-		"look for the shortest command that reproduces each finding, for up to 10m or the given time. Requires --duration or --interrupt")
+		"look for the shortest scenario or command that reproduces each finding, for up to 10m or the given time. Requires --duration or --interrupt")
 	flags.Lookup("shrink").NoOptDefVal = "10m"
 	markAdvanced(flags, "known", "keep-going", "shrink")
 }
@@ -72,31 +72,39 @@ func (r *replayer) IsSetting(name string) bool {
 }
 
 // IsValid implements hunt.Replayer. A command that selects no disaster runs both default rehearsals, which would take twice as long.
-func (*replayer) IsValid(c hunt.Command) bool {
+func (*replayer) IsValid(c hunt.Case) bool {
 	specs, err := specsOf(c)
 	return err == nil && len(specs) == 1
 }
 
 // IsSame implements hunt.Replayer.
-func (*replayer) IsSame(a, b hunt.Command) bool {
+func (*replayer) IsSame(a, b hunt.Case) bool {
 	first, firstErr := specsOf(a)
 	second, secondErr := specsOf(b)
-	return firstErr == nil && secondErr == nil && slices.Equal(first, second)
+	isSame := func(a, b drill.Spec) bool {
+		a.Scenario = b.Scenario // the files differ in their settings, which the other fields have too
+		return a == b
+	}
+	return firstErr == nil && secondErr == nil && slices.EqualFunc(first, second, isSame)
 }
 
 // specsOf returns the rehearsals that a user would get by typing the command.
-func specsOf(c hunt.Command) ([]drill.Spec, error) {
+func specsOf(c hunt.Case) ([]drill.Spec, error) {
 	var r rehearseCommand
 	r.spec = drill.DefaultSpec()
 	flags := pflag.NewFlagSet("", pflag.ContinueOnError)
 	r.addFlags(flags)
-	if err := flags.Parse(c.Args()); err != nil {
+	if err := flags.Parse(c.Command.Args()); err != nil {
 		return nil, err
 	}
 	if err := r.validate(flags); err != nil {
 		return nil, err
 	}
 	r.spec.Lose = faults.Target(r.lose)
+	if c.Steps != nil {
+		r.spec.Scenario = c.File()
+		return []drill.Spec{r.spec}, r.spec.Check()
+	}
 	specs, err := r.specs(flags)
 	if err != nil {
 		return nil, err
@@ -105,7 +113,7 @@ func specsOf(c hunt.Command) ([]drill.Spec, error) {
 }
 
 // Replay implements hunt.Replayer.
-func (r *replayer) Replay(ctx context.Context, c hunt.Command) (failures []hunt.Failure, err error) {
+func (r *replayer) Replay(ctx context.Context, c hunt.Case) (failures []hunt.Failure, err error) {
 	specs, err := specsOf(c)
 	if err != nil {
 		return nil, err

@@ -48,7 +48,7 @@ func TestCommandRepeatsTheDrawnCrashPoint(t *testing.T) {
 		distinct := map[drill.Spec]bool{}
 		for _, r := range drawn {
 			args := slices.Concat(strings.Fields(fixed), r.Args, []string{"--seed", strconv.FormatUint(r.Spec.Seed, 10)})
-			if specs, err := specsOf(hunt.NewCommand(args)); err != nil || !slices.Equal(specs, []drill.Spec{r.Spec}) {
+			if specs, err := specsOf(hunt.Case{Command: hunt.NewCommand(args)}); err != nil || !slices.Equal(specs, []drill.Spec{r.Spec}) {
 				t.Fatalf("%s: got %+v, %v, want %+v", args, specs, err, r.Spec)
 			}
 			distinct[r.Spec] = true

@@ -52,10 +52,14 @@ func (r *rehearseCommand) runScenarios(ctx context.Context, flags *pflag.FlagSet
 	return r.run(ctx, repeatSpecs(specs, r.count)...)
 }
 
+// flagsThatStepsReplace returns the flags that describe a rehearsal's disaster and recovery.
+func flagsThatStepsReplace() []string {
+	return []string{"fault", "lose", "during", "history", "survivors", "recovery", "restore-members", "bump-revision", "no-bump"}
+}
+
 // checkScenarioFlags rejects the flags that --scenario cannot honor.
 func (r *rehearseCommand) checkScenarioFlags(flags *pflag.FlagSet) error {
-	replaced := []string{"fault", "lose", "during", "history", "survivors", "recovery", "restore-members", "bump-revision", "no-bump"}
-	if name := firstGiven(flags, replaced...); name != "" {
+	if name := firstGiven(flags, flagsThatStepsReplace()...); name != "" {
 		return fmt.Errorf("--scenario cannot be used with --%s, because the file's steps describe the disaster and the recovery", name)
 	}
 	others := slices.Concat(durationFlagNames(), []string{

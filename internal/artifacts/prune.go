@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -72,7 +73,7 @@ func (f Folder) removeEvidence(remove func(path string) error) (size int64, err 
 	kept := 0
 	for _, entry := range entries {
 		path := filepath.Join(string(f), entry.Name())
-		if path == f.report() || path == f.Comparison() || path == f.benchmark() {
+		if slices.Contains([]string{f.report(), f.Comparison(), f.benchmark(), f.Sequence()}, path) {
 			kept++
 			continue
 		}

@@ -12,6 +12,9 @@ import (
 // Scenario returns the path of the scenario that repeats the run, with the names of the members that its targets selected.
 func (f Folder) Scenario() string { return filepath.Join(string(f), "scenario.yaml") }
 
+// Sequence returns the path of the scenario that a bug hunt has drawn for the run.
+func (f Folder) Sequence() string { return filepath.Join(string(f), "sequence.yaml") }
+
 // ScenarioHistory returns the directory with the evidence of a scenario's nth history, from 1.
 func (f Folder) ScenarioHistory(n int) Folder {
 	return Folder(filepath.Join(string(f), fmt.Sprintf("history-%d", n)))

@@ -1,8 +1,8 @@
-// Package explore draws the rehearsals of "rehearse --duration". A rehearsal is a list of command-line flags, so it can be replayed.
+// Package explore draws what "rehearse --duration" runs: sequences of steps, single rehearsals and crash points. Each is a list of
+// command-line flags, and a sequence also has steps, so it can be replayed.
 //
-// The sequence depends only on the Config, not on timing or results. It starts with the themes, in random order, and later returns to them
-// in every third rehearsal. For each rehearsal, it draws several valid candidates and picks the one whose pairs of values have occurred
-// least often.
+// The draws depend only on the Config, not on timing or results. For the flags, it draws several valid candidates and picks the one whose
+// pairs of values have occurred least often.
 package explore
 
 import (
@@ -10,9 +10,9 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
-	"strings"
 
 	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/scenario"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 )
 
@@ -25,26 +25,33 @@ type Config struct {
 	IsFixed func(Dimension) bool
 	// Parse returns the rehearsal that the drawn arguments describe together with the user's flags, or an error if it is invalid.
 	Parse func(args []string) (spec.Spec, error)
+	// ParseCluster is like Parse for the arguments of a sequence, which describe only the cluster and the workload. If it is nil, the user's
+	// flags describe a single disaster, and no sequences are drawn.
+	ParseCluster func(args []string) (spec.Spec, error)
 }
 
-// Rehearsal is one element of the sequence.
+// Rehearsal is one draw.
 type Rehearsal struct {
 	// Args are the drawn arguments, without --seed.
 	Args []string
-	// Spec is the result of Config.Parse, with a seed of its own.
+	// Spec is the result of parsing them, with a seed of its own. It lacks the steps.
 	Spec spec.Spec
+	// Steps is nil unless the draw is a sequence.
+	Steps []scenario.Step
 
 	values  []string // one for each dimension; nil for a crash point
 	isWrite bool     // see crashpoint.Point.IsWrite
 }
 
-// Explorer produces the sequence of rehearsals.
+// Explorer draws sequences and single rehearsals.
 type Explorer struct {
-	cfg        Config
-	random     *rand.Rand
-	dimensions []Dimension // without fixed dimensions and unsupported values
-	themes     []theme
-	skipped    []report.SkippedValue
+	cfg           Config
+	random        *rand.Rand
+	dimensions    []Dimension // without fixed dimensions and unsupported values
+	nextRehearsal int         // the position of the next single rehearsal
+	decks         *decks
+	sequences     int // the number drawn so far, in all shards
+	skipped       []report.SkippedValue
 	// fallback is the rehearsal with the fewest flaws that findFallback found. It is used if a search finds nothing, and searches reject
 	// candidates that have more flaws.
 	fallback Rehearsal
@@ -63,8 +70,8 @@ const (
 	candidates = 12
 	// maxAttempts limits the random draws in a search for valid rehearsals. Without fixed flags, about one draw in 100 is valid.
 	maxAttempts = 20000
-	// themeInterval is how often a theme is used, in rehearsals, after every theme has run once.
-	themeInterval = 3
+	// rehearsalInterval is how often a draw is a single rehearsal. Those have the episodes and moments for which there are no steps.
+	rehearsalInterval = 4
 	// randomStream separates the explorer's random numbers from those of a rehearsal with the same seed.
 	randomStream = 1 << 32
 )
@@ -74,17 +81,15 @@ var ErrNoRehearsal = errors.New("no valid rehearsal matches these flags")
 
 // New returns an Explorer. If no valid rehearsal exists, the error wraps ErrNoRehearsal and the most frequent error of Config.Parse.
 func New(cfg Config) (*Explorer, error) {
-	e := &Explorer{cfg: cfg, random: rand.New(rand.NewPCG(cfg.Seed, randomStream)), themes: themes(), drawn: map[pair]int{}}
+	e := &Explorer{cfg: cfg, random: rand.New(rand.NewPCG(cfg.Seed, randomStream)), decks: newDecks(cfg.Machine), drawn: map[pair]int{}}
 	for _, d := range dimensions() {
 		if !cfg.IsFixed(d) {
 			e.addDimension(d)
 		}
 	}
-	e.random.Shuffle(len(e.themes), func(i, j int) { e.themes[i], e.themes[j] = e.themes[j], e.themes[i] })
 	if err := e.findFallback(); err != nil {
 		return nil, err
 	}
-	e.themes = slices.DeleteFunc(e.themes, func(t theme) bool { return !e.suits(t) || len(e.search(t, 1)) == 0 })
 	return e, nil
 }
 
@@ -97,6 +102,12 @@ func (e *Explorer) addDimension(d Dimension) {
 		}
 		return reason != nil
 	})
+	if d.inSequences != nil {
+		d.inSequences = slices.DeleteFunc(slices.Clone(d.inSequences), func(value string) bool { return !slices.Contains(d.Values, value) })
+		if len(d.inSequences) == 0 {
+			d.inSequences = []string{""}
+		}
+	}
 	e.dimensions = append(e.dimensions, d)
 }
 
@@ -107,7 +118,7 @@ func (e *Explorer) findFallback() error {
 	rejections := map[string]int{}
 	found := false
 	for range maxAttempts {
-		r, err := e.draw(e.dimensions)
+		r, err := e.draw()
 		switch {
 		case err != nil:
 			if rejections[err.Error()]++; commonest == nil || rejections[err.Error()] > rejections[commonest.Error()] {
@@ -127,7 +138,7 @@ func (e *Explorer) findFallback() error {
 	return nil
 }
 
-// Next returns the shard's next rehearsal.
+// Next returns the shard's next draw. The first draw of all is a sequence, if there are any.
 func (e *Explorer) Next() Rehearsal {
 	for {
 		r := e.pick()
@@ -137,11 +148,28 @@ func (e *Explorer) Next() Rehearsal {
 	}
 }
 
-// pick returns the next rehearsal of the whole sequence.
+// pick returns the next draw of all shards.
 func (e *Explorer) pick() Rehearsal {
-	best := e.fallback
+	// One draw in each group of rehearsalInterval, at a position that varies, so that no shard gets only one kind.
+	if e.position%rehearsalInterval == 0 {
+		e.nextRehearsal = max(e.position+e.random.IntN(rehearsalInterval), 1)
+	}
+	isRehearsalDue := e.position == e.nextRehearsal
+	if e.cfg.ParseCluster != nil && !isRehearsalDue {
+		if clusters := e.searchClusters(); len(clusters) > 0 {
+			return e.withSteps(e.choose(clusters))
+		}
+	}
+	if found := e.search(candidates); len(found) > 0 {
+		return e.choose(found)
+	}
+	return e.choose([]Rehearsal{e.fallback})
+}
+
+// choose returns the most novel candidate, with a seed.
+func (e *Explorer) choose(found []Rehearsal) (best Rehearsal) {
 	bestNovelty := -1.0
-	for _, r := range e.search(e.nextTheme(), candidates) {
+	for _, r := range found {
 		if novelty := e.novelty(r); novelty > bestNovelty {
 			best = r
 			bestNovelty = novelty
@@ -154,46 +182,10 @@ func (e *Explorer) pick() Rehearsal {
 	return best
 }
 
-// nextTheme returns the theme of the next rehearsal, or nil if it has none.
-func (e *Explorer) nextTheme() theme {
-	afterThemes := e.position - len(e.themes) + 1
-	switch {
-	case afterThemes <= 0:
-		return e.themes[e.position]
-	case len(e.themes) > 0 && afterThemes%themeInterval == 0:
-		return e.themes[(afterThemes/themeInterval-1)%len(e.themes)]
-	}
-	return nil
-}
-
-// suits reports whether a theme's fault, recovery method and history can occur: they are supported, and the user has not chosen others.
-func (e *Explorer) suits(t theme) bool {
-	for _, name := range []string{"fault", "recovery", "history"} {
-		alternatives, isSet := t[name]
-		if isSet && !slices.ContainsFunc(strings.Split(alternatives, "|"), func(value string) bool { return e.canHave(name, value) }) {
-			return false
-		}
-	}
-	return true
-}
-
-// canHave reports whether a flag's value is drawn, or is the one that the user has chosen.
-func (e *Explorer) canHave(name, value string) bool {
-	if i := slices.IndexFunc(e.dimensions, func(d Dimension) bool { return d.Name == name }); i >= 0 {
-		return slices.Contains(e.dimensions[i].Values, value)
-	}
-	s, err := e.cfg.Parse(slices.Concat(e.fallback.Args, []string{"--" + name, value}))
-	return err == nil && s == e.fallback.Spec
-}
-
-// search returns up to limit valid rehearsals with the theme.
-func (e *Explorer) search(t theme, limit int) (found []Rehearsal) {
-	dimensions := slices.Clone(e.dimensions)
-	for i, d := range dimensions {
-		dimensions[i].Values = t.choices(d)
-	}
+// search returns up to limit valid rehearsals.
+func (e *Explorer) search(limit int) (found []Rehearsal) {
 	for attempt := 0; attempt < maxAttempts && len(found) < limit; attempt++ {
-		if r, err := e.draw(dimensions); err == nil && flaws(r.Spec) <= flaws(e.fallback.Spec) {
+		if r, err := e.draw(); err == nil && flaws(r.Spec) <= flaws(e.fallback.Spec) {
 			found = append(found, r)
 		}
 	}
@@ -201,8 +193,8 @@ func (e *Explorer) search(t theme, limit int) (found []Rehearsal) {
 }
 
 // draw returns a random rehearsal with one value of each dimension.
-func (e *Explorer) draw(dimensions []Dimension) (r Rehearsal, err error) {
-	for _, d := range dimensions {
+func (e *Explorer) draw() (r Rehearsal, err error) {
+	for _, d := range e.dimensions {
 		value := d.Values[e.random.IntN(len(d.Values))]
 		r.values = append(r.values, value)
 		r.Args = append(r.Args, d.args(value)...)
@@ -224,7 +216,9 @@ func (e *Explorer) novelty(r Rehearsal) (score float64) {
 func (r Rehearsal) pairs() (pairs []pair) {
 	for i, first := range r.values {
 		for j := i + 1; j < len(r.values); j++ {
-			pairs = append(pairs, pair{first: i, second: j, firstValue: first, secondValue: r.values[j]})
+			if first != inSteps && r.values[j] != inSteps {
+				pairs = append(pairs, pair{first: i, second: j, firstValue: first, secondValue: r.values[j]})
+			}
 		}
 	}
 	return pairs
@@ -251,6 +245,9 @@ func (e *Explorer) Coverage(rehearsals []Rehearsal) report.Coverage {
 			setting.Values = append(setting.Values, count)
 		}
 		coverage.Settings = append(coverage.Settings, setting)
+	}
+	if e.cfg.ParseCluster != nil {
+		coverage.Settings = append(coverage.Settings, e.stepCoverage(rehearsals)...)
 	}
 	return coverage
 }

@@ -20,6 +20,8 @@ type Dimension struct {
 	Etcd bool
 	// Values are the values to draw from. The empty value omits the flag, and a repeated value is drawn more often.
 	Values []string
+	// inSequences are the values for a sequence. It is nil if the setting describes a disaster or a recovery, for which a sequence has steps.
+	inSequences []string
 	// since is the first etcd version that supports the setting, or "" if all do.
 	since string
 }
@@ -40,46 +42,48 @@ func (d Dimension) args(value string) []string {
 	return []string{"--" + d.Name, value}
 }
 
-// The histories that are drawn. Each takes at least 5 seconds, because etcd accepts no membership change earlier, so most combine several
-// episodes.
-const (
-	historyOfPromoting = "alarms,users,promote,restart"
-	historyWithLearner = "promote,learner"
-	historyOfReplacing = "replace,restart"
-)
+// drawnFaults returns the names of the faults that are drawn. lose-node affects machines that the run does not own, and the variants of
+// damage exercise etcd no more than wipe does.
+func drawnFaults() []string {
+	return slices.DeleteFunc(faults.Names(), func(name string) bool { return name == "lose-node" || strings.HasPrefix(name, "damage-") })
+}
 
 // dimensions returns everything that is drawn. The values keep a rehearsal short.
 func dimensions() []Dimension {
+	always := func(d Dimension) Dimension {
+		d.inSequences = d.Values
+		return d
+	}
 	return []Dimension{
-		{Name: "members", Values: []string{"1", "2", "3", "3", "3", "3", "3", "4", "5"}},
-		// lose-node is never drawn, because it affects machines that the run does not own. damage-log and damage-values exercise etcd no more
-		// than wipe does.
-		{Name: "fault", Values: []string{
-			"kill", "kill", "stop", "wipe", "roll", "crash-loop", "pause", "pause,kill", "lag", "lag,kill", "damage",
-			"isolate", "partition", "lossy-network", "slow-network", "hang-disk", "slow-disk", "full-disk", "fail-disk", "lose-power",
-		}},
+		{
+			Name: "members", Values: []string{"1", "2", "3", "3", "3", "3", "3", "4", "5"},
+			inSequences: []string{"1", "2", "3", "3", "3", "3", "3", "3", "3", "3", "3", "3", "3", "4", "5", "5"},
+		},
+		// Few combinations of the other settings suit lag.
+		{Name: "fault", Values: slices.Sorted(slices.Values(append(drawnFaults(), "kill", "pause,kill", "lag", "lag", "lag", "lag,kill")))},
 		{Name: "lose", Values: []string{"quorum", "quorum", "minority", "all", "leader"}},
 		{Name: "during", Values: append([]string{"", "", "", ""}, spec.Moments()...)},
 		{Name: "recovery", Values: []string{"snapshot", "snapshot-before", "replay", "db", "seed", "force-new-cluster", "replace", "restart"}},
 		{Name: "survivors", Values: []string{"", string(spec.Killed)}},
+		// Each history takes at least 5 seconds, because etcd accepts no membership change earlier, so most combine several episodes.
 		{Name: "history", Values: []string{
-			"", "", historyOfPromoting, historyWithLearner, historyOfReplacing, "users,promote,replace", "alarms,downgrade,restart",
+			"", "", "alarms,users,promote,restart", "promote,learner", "replace,restart", "users,promote,replace", "alarms,downgrade,restart",
 		}},
-		{Name: "load", Values: []string{"", string(spec.Idle), string(spec.Heavy)}},
-		{Name: "workers", Values: []string{"1", "8", "8", "64"}},
-		{Name: "keys", Values: []string{"300", "300", "1500"}},
-		{Name: "value-size", Values: []string{"", "", "32", "4096"}},
-		{Name: "auth", Values: []string{"", on}},
-		{Name: "tls", Values: []string{"", "", on}},
-		{Name: "separate-wal", Values: []string{"", "", on}},
+		{Name: "load", Values: []string{"", string(spec.Idle), string(spec.Heavy)}, inSequences: []string{"", "", "", string(spec.Heavy)}},
+		always(Dimension{Name: "workers", Values: []string{"1", "8", "8", "64"}}),
+		{Name: "keys", Values: []string{"300", "300", "1500"}, inSequences: []string{"300"}},
+		always(Dimension{Name: "value-size", Values: []string{"", "", "32", "4096"}}),
+		always(Dimension{Name: "auth", Values: []string{"", on}}),
+		always(Dimension{Name: "tls", Values: []string{"", "", on}}),
+		always(Dimension{Name: "separate-wal", Values: []string{"", "", on}}),
 		{Name: "restore-members", Values: []string{"", "", "", "", "1", "3"}},
 		{Name: "bump-revision", Values: []string{"", "", "1000000000"}, since: "3.6"},
-		{Name: "snapshot-count", Etcd: true, Values: []string{"", "100"}},
-		{Name: "snapshot-catchup-entries", Etcd: true, Values: []string{"", "100"}, since: "3.6"},
-		{Name: "election-timeout", Etcd: true, Values: []string{"", "500"}},
-		{Name: "backend-batch-limit", Etcd: true, Values: []string{"", "", "100"}},
-		{Name: "compaction-batch-limit", Etcd: true, Values: []string{"", "", "100"}, since: "3.6"},
-		{Name: "watch-progress-notify-interval", Etcd: true, Values: []string{"", "200ms"}, since: "3.6"},
+		always(Dimension{Name: "snapshot-count", Etcd: true, Values: []string{"", "100"}}),
+		{Name: "snapshot-catchup-entries", Etcd: true, Values: []string{"", "100"}, inSequences: []string{"100"}, since: "3.6"},
+		always(Dimension{Name: "election-timeout", Etcd: true, Values: []string{"", "500"}}),
+		always(Dimension{Name: "backend-batch-limit", Etcd: true, Values: []string{"", "", "100"}}),
+		always(Dimension{Name: "compaction-batch-limit", Etcd: true, Values: []string{"", "", "100"}, since: "3.6"}),
+		always(Dimension{Name: "watch-progress-notify-interval", Etcd: true, Values: []string{"", "200ms"}, since: "3.6"}),
 	}
 }
 
@@ -88,60 +92,24 @@ func IsDrawn(flag string) bool {
 	return flag == "etcd-flag" || slices.ContainsFunc(dimensions(), func(d Dimension) bool { return !d.Etcd && d.Name == flag })
 }
 
-// theme restricts several settings, by name, to one value or to alternatives that are separated by "|". The other settings are drawn.
-type theme map[string]string
-
-// choices returns the values of a dimension that the theme allows, with their weights. If it lists none of them, it allows all.
-func (t theme) choices(d Dimension) []string {
-	alternatives, isSet := t[d.Name]
-	listed := strings.Split(alternatives, "|")
-	allowed := slices.DeleteFunc(slices.Clone(d.Values), func(value string) bool { return !slices.Contains(listed, value) })
-	if !isSet || len(allowed) == 0 {
-		return d.Values
-	}
-	return allowed
-}
-
-// themes returns the situations in which etcd has had bugs that need three or more settings to coincide. Covering pairs of values would
-// reach them only by chance.
-//
-// A theme restricts only the settings without which its situation would not occur, because any other restriction hides bugs. If a setting
-// decides whether a member learns of a change from the WAL or from a Raft snapshot, each of its values has a theme.
-func themes() []theme {
-	const (
-		force = "force-new-cluster"
-		// tolerant are the sizes of clusters that keep quorum without one member.
-		tolerant = "3|4|5"
-	)
-	return []theme{
-		// A leader stalls, is replaced and resumes. With more than one writer, a write would block the stalled leader's apply loop.
-		{"fault": "hang-disk", "lose": "leader", "recovery": "restart", "members": tolerant, "during": "", "load": "", "workers": "1"},
-		{"fault": "pause", "lose": "leader", "recovery": "restart", "members": tolerant, "during": ""},
-		// The disk fails during maintenance, before a write can fail, or loses what was not synced.
-		{"fault": "full-disk", "lose": "all", "recovery": "restart", "during": "defragmentation", "workers": "1"},
-		{"fault": "lose-power", "lose": "all", "recovery": "restart", "load": "heavy"},
-		// A follower receives a Raft snapshot while it is being compacted and defragmented.
-		{"fault": "lag", "lose": "minority", "recovery": "restart", "members": tolerant, "load": "heavy", "snapshot-catchup-entries": "100"},
-		// A new cluster is forced from a WAL that lags behind the database.
-		{"fault": "kill|wipe", "recovery": force, "members": tolerant, "survivors": "kill", "load": "idle", "during": ""},
-		// A new cluster is forced from a WAL that adds a learner, and from a Raft snapshot that contains one.
-		{"recovery": force, "history": historyWithLearner, "snapshot-count": ""},
-		{"recovery": force, "history": historyWithLearner, "snapshot-count": "100"},
-		// Membership changes are forwarded with authentication. Members replay them from the WAL, or receive them in a Raft snapshot.
-		{"members": tolerant, "history": historyOfPromoting, "auth": on, "snapshot-count": "", "load": "", "workers": "8"},
-		{"history": historyOfPromoting + "|" + historyOfReplacing, "auth": on, "snapshot-count": "100", "snapshot-catchup-entries": "100"},
-		// Members join a restored member, which has no earlier log to send, so they receive all data and users in a Raft snapshot.
-		{"recovery": "seed", "members": tolerant, "restore-members": "", "auth": on},
-		// A leader removes itself and leaves a single voter.
-		{"members": "2", "history": historyOfReplacing},
-	}
-}
-
 // Machine describes what the rehearsals can use.
 type Machine struct {
 	Abilities harness.Abilities
 	// EtcdVersions are the versions of the original and the restored cluster, such as "3.7.4".
 	EtcdVersions []string
+}
+
+// isAtLeast reports whether every etcd version is the given one or later. A prerelease counts as its release.
+func (m Machine) isAtLeast(version string) bool {
+	return !slices.ContainsFunc(m.EtcdVersions, func(own string) bool {
+		release, _, _ := strings.Cut(own, "-")
+		return semver.Compare("v"+release, "v"+version) < 0
+	})
+}
+
+// isHardened reports whether every etcd version is tested with invalid requests.
+func (m Machine) isHardened() bool {
+	return !slices.ContainsFunc(m.EtcdVersions, func(own string) bool { return semver.Compare("v"+own, "v"+spec.OldestHardenedVersion) < 0 })
 }
 
 // unableToCrash returns the reason why the machine cannot run crash points, or nil if it can.
@@ -161,11 +129,15 @@ func (m Machine) unable(d Dimension, value string) error {
 	if d.Name == "history" && (spec.Spec{History: value}).HasEpisode(spec.EpisodeDowngrade) {
 		since = "3.6"
 	}
-	isOlder := func(version string) bool { return semver.Compare(semver.MajorMinor("v"+version), "v"+since) < 0 }
-	if value != "" && since != "" && slices.ContainsFunc(m.EtcdVersions, isOlder) {
+	if value != "" && since != "" && !m.isAtLeast(since) {
 		return fmt.Errorf("requires etcd %s or later", since)
 	}
 	return nil
+}
+
+// isSlow reports whether the workload writes large values at a high rate.
+func isSlow(s spec.Spec) bool {
+	return s.ValueBytes > 1024 && (s.Workers > 8 || s.Workload == spec.Heavy)
 }
 
 // flaws counts the reasons to avoid a valid rehearsal: it would be slow, would often have no verdict, or has a setting without effect.
@@ -192,7 +164,7 @@ func flaws(s spec.Spec) (n int) {
 		s.During == spec.Compaction && s.Workload == spec.Idle,
 		// These workloads are slow: one writer must create many keys, or large values are written at a high rate.
 		s.Workers == 1 && s.Keys > 1000,
-		s.ValueBytes > 1024 && (s.Workers > 8 || s.Workload == spec.Heavy),
+		isSlow(s),
 		// These settings have no effect: there are no survivors to kill, only one member to lose, or no change in cluster size.
 		s.Survivors == spec.Killed && lost == s.Members,
 		s.Members == 1 && s.Lose != faults.All,

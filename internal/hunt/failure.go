@@ -158,12 +158,15 @@ func (f Failure) summary() string {
 	if f.Stack.Message != "" {
 		return f.Stack.Message
 	}
-	lines := strings.Split(strings.TrimSpace(f.Text), "\n")
+	lines := strings.Split(position.ReplaceAllString(strings.TrimSpace(f.Text), ""), "\n")
 	if f.Kind == verify.Ended { // the first line has only the exit code
 		return lines[len(lines)-1]
 	}
 	return lines[0]
 }
+
+// position matches the step of a scenario with which a text starts.
+var position = regexp.MustCompile(`^(after )?(step \d+ \([^()]*\)|the last step|the start of the scenario): `)
 
 // variable matches what differs between occurrences of a finding: quoted text, details in parentheses, and words with a digit or a slash.
 var variable = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|\([^()]*\)|\S*[0-9/]\S*`)

@@ -1,22 +1,50 @@
-// Package hunt handles the failures of "rehearse --duration". It recognizes known findings, groups the others, shortens the commands that
-// reproduce them, and writes a bug report for each group.
+// Package hunt handles the failures of "rehearse --duration". It recognizes known findings, groups the others, shortens the commands and
+// scenarios that reproduce them, and writes a bug report for each group.
 //
 // It never changes the verdict of a rehearsal. It only decides which rehearsals count toward the result of the whole run.
 package hunt
 
 import (
 	"errors"
+	"path/filepath"
 	"slices"
 
+	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 )
 
 // Rehearsal is a rehearsal that has finished.
 type Rehearsal struct {
 	// Number is its position in the run, starting at 1.
-	Number  int
-	Command Command
-	Report  report.Report
+	Number int
+	Case
+	Report report.Report
+}
+
+// Replay returns the command that runs the rehearsal again. For a sequence, it needs the file that Add writes.
+func (r Rehearsal) Replay() Command {
+	return r.commandFor(absolute(artifacts.Folder(r.Report.Folder).Sequence()))
+}
+
+// upToFinding returns the case without the steps of a sequence that did not start. It keeps at least one, which a scenario needs.
+func (r Rehearsal) upToFinding() Case {
+	c := r.Case
+	if c.Steps != nil && r.Report.Scenario != nil {
+		started := len(r.Report.Scenario.Steps)
+		if started > 0 && started < len(c.Steps) && c.Steps[started-1].EndsHistory() {
+			started++ // only a further step makes the engine compare the recovered members
+		}
+		c.Steps = c.Steps[:min(max(started, 1), len(c.Steps))]
+	}
+	return c
+}
+
+// absolute returns a path that works from any directory, if there is one.
+func absolute(path string) string {
+	if abs, err := filepath.Abs(path); err == nil {
+		return abs
+	}
+	return path
 }
 
 // Hunt collects the failures of one run.
@@ -34,6 +62,7 @@ type group struct {
 	first      Rehearsal
 	rehearsals []int
 	shrunk     *report.Shrunk
+	shortest   Case // set with shrunk
 }
 
 // New returns a Hunt with the given known findings.
@@ -53,6 +82,11 @@ const (
 // Add records a rehearsal, and writes its replay command and the reports of its new failures to its run directory. Failures without a
 // verdict get a report only if Shrink reproduces them.
 func (h *Hunt) Add(r Rehearsal) (class Class, err error) {
+	if r.Steps != nil {
+		if err := writeFile(artifacts.Folder(r.Report.Folder).Sequence(), r.File()); err != nil {
+			return Clean, err
+		}
+	}
 	failures := Failures(r.Report)
 	if len(failures) == 0 {
 		return Clean, nil

@@ -12,6 +12,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/crashpoint"
+	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
@@ -27,9 +28,23 @@ func (g *group) issuePath() string {
 	return filepath.Join(g.first.Report.Folder, fmt.Sprintf("issue-%d.md", g.number))
 }
 
+// scenarioPath returns the path of the scenario that reproduces a finding of a sequence.
+func (g *group) scenarioPath() string { return strings.TrimSuffix(g.issuePath(), ".md") + ".yaml" }
+
+// writeScenario writes the shortest scenario that is known to have a finding of a sequence.
+func (g *group) writeScenario() error {
+	switch {
+	case g.first.Steps == nil:
+		return nil
+	case g.shrunk != nil:
+		return writeFile(g.scenarioPath(), g.shortest.File())
+	}
+	return writeFile(g.scenarioPath(), g.first.upToFinding().File())
+}
+
 // writeReplay writes the command that replays the rehearsal to its run directory.
 func (r Rehearsal) writeReplay() error {
-	return writeFile(filepath.Join(r.Report.Folder, "replay.sh"), "#!/bin/sh\n"+r.Command.after("exec ")+` "$@"`+"\n")
+	return writeFile(filepath.Join(r.Report.Folder, "replay.sh"), "#!/bin/sh\n"+r.Replay().after("exec ")+` "$@"`+"\n")
 }
 
 // writeIssue writes a bug report in Markdown, with the headings of etcd's issue template.
@@ -57,12 +72,21 @@ func (g *group) writeIssue() error {
 		parts = append(parts, "### Stack", code(f.Stack.Text))
 	}
 	// Only a rehearsal in which members have diverged has this file.
-	if differences, err := os.ReadFile(artifacts.Folder(r.Folder).Divergence()); err == nil && f.Kind == verify.Diverged {
+	if differences, err := os.ReadFile(lastHistory(r).Divergence()); err == nil && f.Kind == verify.Diverged {
 		parts = append(parts, "### Differences between the members", code(string(differences)))
 	}
 	parts = append(parts, "### Relevant log output")
 	parts = append(parts, f.excerpts(readLogs(r.Folder))...)
-	return writeFile(g.issuePath(), strings.Join(parts, "\n\n")+"\n")
+	return errors.Join(g.writeScenario(), writeFile(g.issuePath(), strings.Join(parts, "\n\n")+"\n"))
+}
+
+// lastHistory returns the directory with the evidence of the history in which a scenario stopped, or the run directory of any other run.
+func lastHistory(r report.Report) artifacts.Folder {
+	dir := artifacts.Folder(r.Folder)
+	if r.Scenario == nil || len(r.Scenario.Steps) == 0 {
+		return dir
+	}
+	return dir.ScenarioHistory(r.Scenario.Steps[len(r.Scenario.Steps)-1].History)
 }
 
 // describeCrash explains the steps of a crash point, and lists the file operations that preceded the crash.
@@ -83,6 +107,9 @@ func describeCrash(runDir artifacts.Folder) string {
 }
 
 func (g *group) reproduction() string {
+	if g.first.Steps != nil {
+		return g.reproductionInSteps()
+	}
 	original := "The finding first occurred in this rehearsal:\n\n" + code(g.first.Report.Title+"\n"+g.first.Command.String())
 	switch s := g.shrunk; {
 	case s == nil || s.Runs == 0:
@@ -92,6 +119,26 @@ func (g *group) reproduction() string {
 	default:
 		return fmt.Sprintf("This command reproduced the finding in %d of %d runs:\n\n%s\n\n%s", s.Hits, s.Runs, code(s.Command), original)
 	}
+}
+
+// reproductionInSteps shows the shortest scenario that is known to have the finding.
+func (g *group) reproductionInSteps() string {
+	c := g.first.upToFinding()
+	intro := "The finding first occurred in this scenario:"
+	switch s := g.shrunk; {
+	case s == nil || s.Runs == 0:
+	case s.Hits == 0:
+		intro = fmt.Sprintf("The finding occurred once in this scenario, and recurred in 0 of %d replays:", s.Runs)
+	default:
+		c = g.shortest
+		intro = fmt.Sprintf("This scenario reproduced the finding in %d of %d runs:", s.Hits, s.Runs)
+	}
+	name := filepath.Base(g.scenarioPath())
+	return strings.Join([]string{
+		intro, code(c.File()), "Save it as `" + name + "`, and run:", code(c.commandFor(name).String()),
+		"The steps run while clients write, unless a `request` or `writes: pause` has paused them. Afterward, etcd-drill heals the cluster, " +
+			"verifies it, and kills and restarts all members under load. Its docs/scenarios.md describes each step.",
+	}, "\n\n")
 }
 
 // excerpts returns the errors of every member. They are followed by the lines that precede a crash or, for other failures, by the last

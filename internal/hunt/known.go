@@ -22,7 +22,7 @@ type Entry struct {
 	Frames []string `yaml:"frames"`
 	// Text is part of the finding's text.
 	Text string `yaml:"text"`
-	// Flags are values of the rehearsal's flags, by name.
+	// Flags are values of the rehearsal's flags, by name. They also match the equivalent steps of a sequence.
 	Flags map[string]string `yaml:"flags"`
 	// From and Through are the first and the last etcd version. Through is empty while the bug is open.
 	From    string `yaml:"from"`
@@ -85,14 +85,21 @@ func withV(version string) string { return "v" + strings.TrimPrefix(version, "v"
 
 // matches reports whether the entry describes a failure of a rehearsal.
 func (e Entry) matches(f Failure, r Rehearsal) bool {
-	for name, value := range e.Flags {
-		if !r.Command.has(name, value) {
-			return false
-		}
+	if !slices.ContainsFunc(r.equivalents(), e.matchesFlags) {
+		return false
 	}
 	restored := r.Report.Runtime.RestoreVersion
 	return e.Kind == f.Kind && strings.Contains(f.Text, e.Text) && e.matchesFrames(f.Stack.Frames) &&
 		e.covers(r.Report.Runtime.EtcdVersion) && (restored == "" || e.covers(restored)) // either build may have caused the failure
+}
+
+func (e Entry) matchesFlags(c Command) bool {
+	for name, value := range e.Flags {
+		if !c.has(name, value) {
+			return false
+		}
+	}
+	return true
 }
 
 func (e Entry) covers(version string) bool {

@@ -9,16 +9,16 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/report"
 )
 
-// Replayer runs rehearse commands.
+// Replayer runs cases.
 type Replayer interface {
 	// IsSetting reports whether a flag only describes the rehearsal, so that it may be dropped.
 	IsSetting(name string) bool
-	// IsValid reports whether the command can run, and runs a single rehearsal.
-	IsValid(Command) bool
-	// IsSame reports whether two valid commands describe the same rehearsal.
-	IsSame(a, b Command) bool
-	// Replay runs the command and returns its failures. An error ends the shrinking.
-	Replay(context.Context, Command) ([]Failure, error)
+	// IsValid reports whether the case can run, and runs a single rehearsal.
+	IsValid(Case) bool
+	// IsSame reports whether two valid cases describe the same rehearsal.
+	IsSame(a, b Case) bool
+	// Replay runs the case and returns its failures. An error ends the shrinking.
+	Replay(context.Context, Case) ([]Failure, error)
 }
 
 // rateRuns is the number of runs on which a hit rate is based, if there is enough time.
@@ -46,7 +46,13 @@ func (h *Hunt) Shrink(ctx context.Context, replayer Replayer, budget time.Durati
 	runs := map[string][][]Failure{}
 	shrinkers := make([]*shrinker, len(groups))
 	for i, g := range groups {
-		shrinkers[i] = &shrinker{Replayer: replayer, key: g.failure.Key(), runs: runs, shortest: g.first.Command}
+		shrinkers[i] = &shrinker{
+			Replayer:        replayer,
+			key:             g.failure.Key(),
+			runs:            runs,
+			shortest:        g.first.upToFinding(),
+			isAfterLastStep: g.first.Report.Scenario != nil && len(g.first.Report.Scenario.Steps) > len(g.first.Steps),
+		}
 	}
 	err := shareTime(ctx, shrinkers, deadline.Add(-budget/4), (*shrinker).reduce)
 	if err == nil {
@@ -56,7 +62,8 @@ func (h *Hunt) Shrink(ctx context.Context, replayer Replayer, budget time.Durati
 		err = nil
 	}
 	for i, g := range groups {
-		g.shrunk = new(shrinkers[i].result())
+		g.shortest = shrinkers[i].shortest
+		g.shrunk = new(shrinkers[i].result(absolute(g.scenarioPath())))
 		err = errors.Join(err, g.writeIssue())
 	}
 	return err
@@ -80,7 +87,9 @@ type shrinker struct {
 	// runs holds the failures of each run, by command. All findings share it, because one rehearsal often has several.
 	runs map[string][][]Failure
 	// shortest is the shortest command that has shown the finding.
-	shortest Command
+	shortest Case
+	// isAfterLastStep is set if a sequence had the finding in its final verification or its crash test.
+	isAfterLastStep bool
 	// until is the time after which no run starts.
 	until time.Time
 	// isCutShort is set once a run was omitted for lack of time, and isComplete if that did not happen to reduce.
@@ -109,22 +118,26 @@ func classOf(f Flag) int {
 // reduce drops settings while the finding recurs. A run takes long, so reduce first tries each shorter command only once, and starts with
 // the one that lacks all incidental settings.
 func (s *shrinker) reduce(ctx context.Context) {
+	defer func() { s.isComplete = !s.isCutShort }()
+	if s.shortest.Steps != nil {
+		s.reduceSequence(ctx)
+		return
+	}
 	s.shortest = s.withoutDefaults(s.shortest)
 	s.drop(ctx, s.settings(incidental), 1, false)
 	if s.recurs(ctx, s.shortest, rateRuns) {
-		tries := min(2*len(s.runs[s.shortest.String()]), rateRuns) // a finding that needed several replays needs as many with a shorter command
+		tries := min(2*len(s.runs[s.shortest.key()]), rateRuns) // a finding that needed several replays needs as many with a shorter command
 		s.dropAll(ctx, 1)
 		s.dropAll(ctx, tries)
 	} else { // some findings are more likely without the fault
 		s.drop(ctx, slices.Concat(s.settings(incidental), s.settings(disaster)), rateRuns, false)
 	}
-	s.isComplete = !s.isCutShort
 }
 
 // dropAll tries to drop the settings of each class, until no further one can be dropped.
 func (s *shrinker) dropAll(ctx context.Context, tries int) {
-	for length := 0; length != len(s.shortest); { // dropping one setting can make another unnecessary, or valid to drop
-		length = len(s.shortest)
+	for length := 0; length != len(s.shortest.Command); { // dropping one setting can make another unnecessary, or valid to drop
+		length = len(s.shortest.Command)
 		for _, class := range []int{incidental, disaster, size} {
 			s.drop(ctx, s.settings(class), tries, true)
 		}
@@ -135,8 +148,8 @@ func (s *shrinker) dropAll(ctx context.Context, tries int) {
 func (s *shrinker) drop(ctx context.Context, flags []Flag, tries int, bisect bool) {
 	shorter := s.withoutDefaults(s.without(s.shortest, flags))
 	switch {
-	case len(shorter) == len(s.shortest):
-	case s.recurs(ctx, shorter, tries):
+	case len(shorter.Command) == len(s.shortest.Command):
+	case s.recurs(ctx, shorter, tries) && (shorter.Steps == nil || s.isReliable(ctx, shorter)):
 		s.shortest = shorter
 	case bisect && len(flags) > 1:
 		s.drop(ctx, flags[:len(flags)/2], tries, true)
@@ -146,11 +159,11 @@ func (s *shrinker) drop(ctx context.Context, flags []Flag, tries int, bisect boo
 
 // settings returns the settings of a class that the shortest command still has.
 func (s *shrinker) settings(class int) []Flag {
-	return s.shortest.without(func(f Flag) bool { return !s.IsSetting(f.name()) || classOf(f) != class })
+	return s.shortest.Command.without(func(f Flag) bool { return !s.IsSetting(f.name()) || classOf(f) != class })
 }
 
 // without returns the command without the flags, apart from those that it needs to stay valid.
-func (s *shrinker) without(c Command, flags []Flag) Command {
+func (s *shrinker) without(c Case, flags []Flag) Case {
 	if shorter := c.without(isAmong(flags...)); s.IsValid(shorter) {
 		return shorter
 	}
@@ -163,8 +176,8 @@ func (s *shrinker) without(c Command, flags []Flag) Command {
 }
 
 // withoutDefaults drops the settings that do not change the rehearsal, which takes no run.
-func (s *shrinker) withoutDefaults(c Command) Command {
-	for _, flag := range slices.Clone(c) {
+func (s *shrinker) withoutDefaults(c Case) Case {
+	for _, flag := range slices.Clone(c.Command) {
 		if shorter := c.without(isAmong(flag)); s.IsSetting(flag.name()) && s.IsValid(shorter) && s.IsSame(c, shorter) {
 			c = shorter
 		}
@@ -180,22 +193,29 @@ func isAmong(flags ...Flag) func(Flag) bool {
 
 // measure runs the shortest command until there are enough runs for its hit rate.
 func (s *shrinker) measure(ctx context.Context) {
-	for len(s.runs[s.shortest.String()]) < rateRuns {
+	for len(s.runs[s.shortest.key()]) < rateRuns {
 		if !s.run(ctx, s.shortest) {
 			return
 		}
 	}
 }
 
-func (s *shrinker) result() report.Shrunk {
+// result describes the shortest case. A sequence's file is at the path.
+func (s *shrinker) result(path string) report.Shrunk {
 	c := s.shortest
-	return report.Shrunk{Command: c.String(), Hits: s.hits(c), Runs: len(s.runs[c.String()]), Complete: s.isComplete && s.hits(c) > 0}
+	return report.Shrunk{
+		Command:  c.commandFor(path).String(),
+		Steps:    len(c.Steps),
+		Hits:     s.hits(c),
+		Runs:     len(s.runs[c.key()]),
+		Complete: s.isComplete && s.hits(c) > 0,
+	}
 }
 
 // recurs runs a command until it has shown the finding or has run the given number of times.
-func (s *shrinker) recurs(ctx context.Context, c Command, tries int) bool {
+func (s *shrinker) recurs(ctx context.Context, c Case, tries int) bool {
 	for s.hits(c) == 0 {
-		if len(s.runs[c.String()]) >= tries || !s.run(ctx, c) {
+		if len(s.runs[c.key()]) >= tries || !s.run(ctx, c) {
 			return false
 		}
 	}
@@ -203,12 +223,12 @@ func (s *shrinker) recurs(ctx context.Context, c Command, tries int) bool {
 }
 
 // run runs a command once, and reports whether the run has finished.
-func (s *shrinker) run(ctx context.Context, c Command) bool {
+func (s *shrinker) run(ctx context.Context, c Case) bool {
 	var failures []Failure
 	if s.err == nil && time.Now().Before(s.until) {
 		failures, s.err = s.Replay(ctx, c)
 		if s.err == nil {
-			s.runs[c.String()] = append(s.runs[c.String()], failures)
+			s.runs[c.key()] = append(s.runs[c.key()], failures)
 			return true
 		}
 	}
@@ -216,8 +236,8 @@ func (s *shrinker) run(ctx context.Context, c Command) bool {
 	return false
 }
 
-func (s *shrinker) hits(c Command) (n int) {
-	for _, failures := range s.runs[c.String()] {
+func (s *shrinker) hits(c Case) (n int) {
+	for _, failures := range s.runs[c.key()] {
 		if slices.ContainsFunc(failures, func(f Failure) bool { return f.Key() == s.key }) {
 			n++
 		}

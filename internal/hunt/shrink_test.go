@@ -19,17 +19,17 @@ type simulation struct {
 
 func (*simulation) IsSetting(name string) bool { return name != "seed" }
 
-func (*simulation) IsValid(c Command) bool {
-	return !c.has("during", "compaction") || c.has("load", "heavy")
+func (*simulation) IsValid(c Case) bool {
+	return !c.Command.has("during", "compaction") || c.Command.has("load", "heavy")
 }
 
 // IsSame treats --members as a setting with its default value.
-func (*simulation) IsSame(a, b Command) bool {
+func (*simulation) IsSame(a, b Case) bool {
 	isDefault := func(f Flag) bool { return f.name() == "members" }
-	return a.without(isDefault).String() == b.without(isDefault).String()
+	return a.without(isDefault).key() == b.without(isDefault).key()
 }
 
-func (s *simulation) Replay(ctx context.Context, c Command) ([]Failure, error) {
+func (s *simulation) Replay(ctx context.Context, c Case) ([]Failure, error) {
 	if !s.IsValid(c) {
 		return nil, errors.New("invalid command")
 	}
@@ -38,7 +38,7 @@ func (s *simulation) Replay(ctx context.Context, c Command) ([]Failure, error) {
 		return nil, context.Cause(ctx)
 	case <-time.After(time.Minute):
 		s.runs++
-		return s.fails(c, s.runs), nil
+		return s.fails(c.Command, s.runs), nil
 	}
 }
 

@@ -118,6 +118,7 @@ type Drawn struct {
 	Result  Result
 	Known   bool   // all its failures are known
 	Flags   string // those that were drawn
+	Steps   int    // the number in a sequence
 	Elapsed time.Duration
 
 	PassedWithoutRestore bool
@@ -129,7 +130,11 @@ func WriteDrawn(w io.Writer, d Drawn, s Style) error {
 	if d.Known {
 		label = fmt.Sprintf("%-*s", len(NoVerdict.label()), "KNOWN")
 	}
-	line := fmt.Sprintf("%3d  %s  %4.0fs  %s", d.Number, label, d.Elapsed.Seconds(), printable(d.Flags))
+	drawn := d.Flags
+	if d.Steps > 0 {
+		drawn = pluralize(int64(d.Steps), "step") + " with " + drawn
+	}
+	line := fmt.Sprintf("%3d  %s  %4.0fs  %s", d.Number, label, d.Elapsed.Seconds(), printable(drawn))
 	return WriteLines(w, []string{line + withoutRestoreNote(d.PassedWithoutRestore)})
 }
 

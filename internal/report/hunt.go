@@ -31,9 +31,10 @@ type GroupedFinding struct {
 // Shrunk is the shortest command that was found for a finding. The finding occurred in Hits of the command's Runs.
 type Shrunk struct {
 	Command string `json:"command"`
+	Steps   int    `json:"steps,omitempty"` // the number in the command's scenario file, if it has one
 	Hits    int    `json:"hits"`
 	Runs    int    `json:"runs"`
-	// Complete is set if there was time to try the command without each of its settings.
+	// Complete is set if there was time to try the command without each of its steps and settings.
 	Complete bool `json:"complete"`
 }
 
@@ -82,6 +83,10 @@ func (f GroupedFinding) lines() []string {
 	if len(f.Frames) > 0 {
 		lines = append(lines, "  in "+f.Frames[0])
 	}
+	shortest := "Shortest command"
+	if f.Shrunk != nil && f.Shrunk.Steps > 0 {
+		shortest = "Shortest scenario (" + pluralize(int64(f.Shrunk.Steps), "step") + ")"
+	}
 	switch s := f.Shrunk; {
 	case s == nil:
 	case s.Runs == 0:
@@ -89,9 +94,9 @@ func (f GroupedFinding) lines() []string {
 	case s.Hits == 0:
 		lines = append(lines, fmt.Sprintf("  It recurred in 0 of %d replays.", s.Runs))
 	case s.Complete:
-		lines = append(lines, fmt.Sprintf("  Shortest command, which reproduced it in %d of %d runs:", s.Hits, s.Runs), "  "+s.Command)
+		lines = append(lines, fmt.Sprintf("  %s, which reproduced it in %d of %d runs:", shortest, s.Hits, s.Runs), "  "+s.Command)
 	default:
-		lines = append(lines, fmt.Sprintf("  Shortest command when the time was up, which reproduced it in %d of %d runs:", s.Hits, s.Runs),
+		lines = append(lines, fmt.Sprintf("  %s when the time was up, which reproduced it in %d of %d runs:", shortest, s.Hits, s.Runs),
 			"  "+s.Command)
 	}
 	return append(lines, "  Bug report: "+f.IssueFile)

@@ -1,0 +1,96 @@
+package e2e
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/etcd-drill/etcd-drill/internal/artifacts"
+	"github.com/etcd-drill/etcd-drill/internal/scenario"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+)
+
+// smallLog makes a member need a Raft snapshot after about 200 entries.
+func smallLog(more ...string) []string {
+	return append(strings.Fields("--etcd-flag snapshot-catchup-entries=100 --etcd-flag strict-reconfig-check=false"), more...)
+}
+
+// sequenceSeed draws a first sequence whose first round restarts one of three members.
+const sequenceSeed = "1"
+
+var _ = Describe("a scenario with requests", Label("etcd", "scenario"), func() {
+	It("makes a paused member receive them in a Raft snapshot, and runs etcdutl on a stopped one", func(ctx SpecContext) {
+		p := newUser().runSteps("request: alarm-nospace; move-leader: m1; pause: m3; request: alarm-disarm; request: user-grant-role; "+
+			"request: fill-log; heal: all; kill: {members: m2, during: lease-revoke}; etcdutl: defrag; heal: all", smallLog()...)
+		p.expectExit(ctx, 0)
+		p.expectNothingLeft(ctx)
+		Expect(string(must(os.ReadFile(artifacts.Folder(p.out).EtcdLog("m3"))))).To(ContainSubstring("applying snapshot"))
+	})
+
+	It("passes with each request right before a restart", Label("full"), func(ctx SpecContext) {
+		var steps []string
+		for _, request := range scenario.Requests() {
+			steps = append(steps, "request: "+request, "kill: follower", "heal: all")
+		}
+		processUser().runSteps(strings.Join(steps, "; "), smallLog("--auth")...).expectExit(ctx, 0)
+	})
+
+	DescribeTable("fails at the step after which a member has the wrong state",
+		func(ctx SpecContext, steps, from, to, text string) {
+			// The names have the same length, so the database stays valid.
+			etcd := wrappedEtcd("etcdutl", `[ "$1" = defrag ] && perl -pi -e 's,`+from+`,`+to+`,g' "$data/member/snap/db"; exec "$real" "$@"`)
+			p := processUser().runSteps(steps+"; etcdutl: defrag; heal: all; writes: 1", "--etcd", etcd)
+			p.expectExit(ctx, 1)
+			Expect(p.report().Verdict.Findings[0].Text).To(MatchRegexp(`^after step 4 \(line 5, heal: all\): .*` + text))
+		},
+		Entry("if it differs from the others", "request: role-add; stop: m2", "etcd-drill-scenario", "etcd-drill-xcenario",
+			"m2 differs from m1 .* role etcd-drill-scenario .absent"),
+		Entry("if all members agree", Label("full"), "request: user-add; stop: all", "etcd-drill-scenario", "etcd-drill-xcenario",
+			"lacks the user etcd-drill-scenario"),
+	)
+})
+
+var _ = Describe("a bug hunt that draws sequences", Label("cli", "etcd"), func() {
+	// hunt runs one sequence on an etcd that changes its keys whenever it restarts.
+	hunt := func(ctx SpecContext, more ...string) *invocation {
+		etcd := wrappedEtcd("etcd", `[ -f "$data/member/snap/db" ] && perl -pi -e 's,/w00/,/x00/,g' "$data/member/snap/db"; exec "$real" "$@"`)
+		p := processUser().run("rehearse", append([]string{"-w", "json", "--duration", "1h", "--seed", sequenceSeed, "--etcd", etcd}, more...)...)
+		p.expectExit(ctx, 1)
+		return p
+	}
+	replay := func(ctx SpecContext, command string) *invocation {
+		words := strings.Fields(command)
+		p := processUser().run(words[1], words[2:]...)
+		p.expectExit(ctx, 1)
+		return p
+	}
+
+	It("stops at a finding, and writes a scenario that repeats it", func(ctx SpecContext) {
+		p := hunt(ctx)
+		summary := summaryOf(p)
+		Expect(summary.Drills).To(HaveLen(1))
+		ran := summary.Drills[0].Scenario.Steps
+		file := must(scenario.Parse(string(must(os.ReadFile(filepath.Join(p.out, "1", "issue-1.yaml"))))))
+		Expect(file.Steps).To(HaveLen(len(ran)))
+		Expect(os.ReadFile(summary.Exploration.Findings[0].IssueFile)).To(And(
+			ContainSubstring("- "+ran[len(ran)-2].Text), ContainSubstring("Differences between the members")))
+		again := replay(ctx, summary.Exploration.Commands[0]).report()
+		Expect(again.Seed).To(Equal(summary.Drills[0].Seed))
+		Expect(again.Verdict.Findings).To(ContainElement(HaveField("Kind", verify.Diverged)))
+	})
+
+	It("deletes the steps that a finding does not need", Label("full"), func(ctx SpecContext) {
+		shrunk := summaryOf(hunt(ctx, "--shrink")).Exploration.Findings[0].Shrunk
+		Expect(*shrunk).To(And(HaveField("Steps", BeNumerically("<=", 3)), HaveField("Hits", shrunk.Runs), HaveField("Complete", true)))
+		replay(ctx, shrunk.Command)
+	})
+
+	It("passes on a correct etcd, and keeps the scenario", Label("full"), func(ctx SpecContext) {
+		p := newUser().run("rehearse", "-w", "json", "--duration", "1ms", "--known", must(filepath.Abs("../deploy/known-findings.yaml")))
+		p.expectExit(ctx, 0)
+		Expect(os.ReadDir(filepath.Join(p.out, "1"))).To(ConsistOf(HaveField("Name()", "report.json"), HaveField("Name()", "sequence.yaml")))
+	})
+})

@@ -1,0 +1,255 @@
+package explore
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/etcd-drill/etcd-drill/faults"
+	"github.com/etcd-drill/etcd-drill/internal/scenario"
+	"github.com/etcd-drill/etcd-drill/recovery"
+)
+
+// round appends a few steps to a sequence whose cluster is healthy. What it leaves broken is healed afterward.
+//
+// Most rounds change the state and then, while no client writes, make a member rebuild it in one of the ways that etcd has: from its
+// files, from the leader's log, from a Raft snapshot, or from a backup. The engine then compares the members.
+type round func(*sequence)
+
+// rounds returns the kinds of rounds. A repeated one is drawn more often.
+func rounds() []round {
+	return []round{
+		(*sequence).restart, (*sequence).restart, (*sequence).catchUp, (*sequence).raftSnapshot, (*sequence).raftSnapshot,
+		(*sequence).join, (*sequence).recoverIdle, (*sequence).interrupt, (*sequence).interrupt, (*sequence).stall,
+		(*sequence).outage, (*sequence).outage, (*sequence).recoverUnderLoad,
+	}
+}
+
+// restart rebuilds members from their files.
+func (s *sequence) restart() {
+	s.change()
+	s.sometimes(2, "wait: 300ms") // until the database has the change, which is otherwise applied again from the WAL
+	target := s.oneOf(s.member(), s.member(), "leader", "all")
+	s.inject(endsProcess, target)
+	s.useEtcdutl()
+	s.healAndLead(target)
+}
+
+// catchUp lets a member miss changes, and receive them from the leader's log.
+func (s *sequence) catchUp() { s.healAndLead(s.missChanges()) }
+
+// raftSnapshot lets a member miss changes, and receive them in a Raft snapshot.
+func (s *sequence) raftSnapshot() {
+	member := s.missChanges()
+	s.require(s.fillLog())
+	s.healAndLead(member)
+}
+
+// missChanges makes a member absent and returns it. What changes meanwhile has often been changed just before, so that the member has an
+// outdated state to replace.
+func (s *sequence) missChanges() (member string) {
+	changes := s.dealChanges()
+	isUnrelated := func(change string) bool { return scenario.SubjectOf(change) != scenario.SubjectOf(changes[0]) }
+	if !s.oneIn(4) {
+		s.offer(s.oneOf(slices.DeleteFunc(slices.Clone(s.changes.cards), isUnrelated)...))
+	}
+	member = s.member()
+	s.inject(func(f faults.Traits) bool { return !f.Destroys && !f.Bearable && f.Name != "lag" }, member)
+	s.apply(changes)
+	return member
+}
+
+// join rebuilds a member from nothing.
+func (s *sequence) join() {
+	s.joined++
+	s.require(s.joined <= maxJoins)
+	s.change()
+	if s.oneIn(2) {
+		s.fillLog()
+	}
+	if size := len(s.builder.State().Members()); size > 1 && !s.oneIn(4) {
+		target := s.oneOf(s.member(), "leader")
+		s.add("replace: %s", target)
+		s.lead(target)
+		return
+	}
+	const guest = "m9"
+	s.require(!s.isSizeFixed || len(s.builder.State().Members()) == 1) // a single member cannot be replaced
+	s.add("add: %s", guest)
+	s.lead(guest)
+	s.add("remove: %s", guest)
+}
+
+// interrupt lets a fault strike during a request or during maintenance.
+func (s *sequence) interrupt() {
+	during := s.oneOf(scenario.DuringCompaction, scenario.DuringDefragmentation, scenario.DuringSave)
+	if s.oneIn(2) {
+		during = s.oneOf(scenario.Moments()...)
+	}
+	s.sometimes(2, "writes: pause")
+	s.inject(endsProcess, fmt.Sprintf("{members: %s, during: %s}", s.oneOf("leader", "follower", "quorum", "all"), during))
+	s.useEtcdutl()
+}
+
+// stall keeps the leader from working until the others have replaced it and its clients' leases would have expired.
+func (s *sequence) stall() {
+	s.sometimes(2, "writes: pause")
+	s.inject(func(f faults.Traits) bool { return f.ComesBack && f.Name != "lag" }, "leader")
+	s.add("wait: 4s")
+}
+
+// outage injects one or two faults while clients write.
+func (s *sequence) outage() {
+	isUsable := func(f faults.Traits) bool { return f.Name != "lag" || s.hasShortLog() }
+	s.inject(isUsable, s.oneOf("leader", "follower", "minority", "quorum", "all"))
+	if s.builder.State().Quorum() == scenario.Kept {
+		s.add("writes: %d", 50+s.random.IntN(300))
+		if s.oneIn(3) {
+			s.inject(func(f faults.Traits) bool { return !f.Destroys && isUsable(f) }, s.oneOf("leader", "follower"))
+		}
+	}
+	if s.builder.State().Quorum() == scenario.Lost {
+		s.sometimes(3, "expect: no-quorum")
+	}
+	if state := s.builder.State(); len(state.WithData()) < len(state.Members()) {
+		s.joined++
+		s.require(s.joined <= maxJoins)
+	}
+	for _, step := range s.builder.State().Ending() {
+		s.add("%s", step)
+	}
+	s.add("writes: pause")
+}
+
+// recoverIdle rebuilds all members right after a change.
+func (s *sequence) recoverIdle() {
+	s.change()
+	s.recoverUnderLoad()
+}
+
+// recoveryMethod appends a disaster and the recovery from it.
+type recoveryMethod func(s *sequence, backup string)
+
+func recoveryMethods() []recoveryMethod {
+	anyFault := func(f faults.Traits) bool { return !f.Bearable && f.Name != "lag" }
+	fromSnapshot := func(step string) recoveryMethod {
+		return func(s *sequence, backup string) {
+			s.add("backup: %s", backup)
+			s.sometimes(2, "writes: 100")
+			s.inject(anyFault, s.oneOf("quorum", "all"))
+			s.add(step, backup, s.restoreOptions())
+		}
+	}
+	force := func(s *sequence, _ string) {
+		s.sometimes(2, "wait: 300ms")
+		s.inject(endsProcess, s.oneOf("quorum", "all"))
+		s.add("recover: force-new-cluster")
+	}
+	return []recoveryMethod{
+		fromSnapshot("restore: {name: %s%s}"),
+		fromSnapshot("recover: {method: seed, backup: %s%s}"),
+		fromSnapshot("recover: {method: replay, backup: %s%s}"),
+		func(s *sequence, backup string) {
+			s.inject(anyFault, "quorum")
+			s.add("backup: %s", backup)
+			s.add("restore: {name: %s%s}", backup, s.restoreOptions())
+		},
+		func(s *sequence, backup string) {
+			s.inject(endsProcess, "all")
+			s.useEtcdutl()
+			s.add("copy-db: %s", backup)
+			s.add("restore: {name: %s%s}", backup, s.restoreOptions())
+		},
+		force, force,
+	}
+}
+
+// recoverUnderLoad replaces the cluster.
+func (s *sequence) recoverUnderLoad() {
+	s.recovered++
+	s.require(s.recovered <= maxRecoveries)
+	method, _ := s.recoveries.deal(s.random, func(recoveryMethod) bool { return true })
+	method(s, fmt.Sprintf("b%d", s.recovered))
+}
+
+// restoreOptions returns further options of a restore, each with a leading comma.
+func (s *sequence) restoreOptions() (options string) {
+	if s.oneIn(6) && !s.isSizeFixed {
+		options += ", members: " + s.oneOf("1", "3")
+	}
+	if s.oneIn(3) && s.machine.isAtLeast("3.6") {
+		s.bump += s.bump + recovery.UsualBump // above every revision so far
+		options += fmt.Sprint(", bump: ", s.bump)
+	}
+	return options
+}
+
+// endsProcess reports whether a fault leaves its victims down, with their data.
+func endsProcess(f faults.Traits) bool { return !f.ComesBack && !f.Destroys }
+
+// inject appends the next fault of a kind. In one of three cases it is a kill, which is the fastest.
+func (s *sequence) inject(isOfKind func(faults.Traits) bool, target string) {
+	fault := faults.Kill(faults.All).Traits()
+	if !isOfKind(fault) || !s.oneIn(3) {
+		var found bool
+		fault, found = s.faults.deal(s.random, func(f faults.Traits) bool { return isOfKind(f) && (s.hasFaultyDisks || !f.FaultyDisks) })
+		s.require(found)
+	}
+	s.add("%s: %s", fault.Name, target)
+}
+
+// change pauses the writers and changes the state.
+func (s *sequence) change() { s.apply(s.dealChanges()) }
+
+// dealChanges returns one to three steps that change the state.
+func (s *sequence) dealChanges() (changes []string) {
+	for range 1 + s.random.IntN(3) {
+		change, _ := s.changes.deal(s.random, s.suits) // most suit any cluster
+		changes = append(changes, change)
+	}
+	return changes
+}
+
+// apply appends the changes that the earlier ones allow.
+func (s *sequence) apply(changes []string) {
+	if !strings.HasPrefix(changes[0], "request") {
+		s.add("writes: pause")
+	}
+	s.add("%s", changes[0])
+	for _, change := range changes[1:] {
+		s.offer(change)
+	}
+}
+
+// hasShortLog reports whether a member soon needs a Raft snapshot.
+func (s *sequence) hasShortLog() bool {
+	return s.spec.EtcdFlag("snapshot-count") != "" && (s.spec.EtcdFlag("snapshot-catchup-entries") != "" || !s.machine.isAtLeast("3.6"))
+}
+
+// fillLog makes absent and new members need a Raft snapshot, unless that would take too long.
+func (s *sequence) fillLog() bool {
+	isTooLong := func(version string) bool { return s.spec.MaxLogEntries(version) > maxFilledEntries }
+	return !slices.ContainsFunc(s.machine.EtcdVersions, isTooLong) && s.offer("request: "+scenario.RequestFillLog)
+}
+
+func (s *sequence) useEtcdutl() {
+	if s.machine.isAtLeast("3.6") {
+		s.sometimes(2, "etcdutl: "+s.oneOf(scenario.Tools()...))
+	}
+}
+
+func (s *sequence) healAndLead(target string) {
+	s.add("heal: all")
+	s.lead(target)
+}
+
+// lead often makes a rebuilt member the leader, because only a leader shows its leases. It then changes the state again, which the member
+// must apply to what it has rebuilt.
+func (s *sequence) lead(target string) {
+	if members := s.builder.State().Members(); slices.Contains(members, target) && len(members) > 1 {
+		s.sometimes(2, "move-leader: "+target)
+	}
+	if s.oneIn(3) {
+		s.offer(s.dealChanges()[0])
+	}
+}

@@ -1,0 +1,168 @@
+package explore
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+
+	"github.com/etcd-drill/etcd-drill/faults"
+	"github.com/etcd-drill/etcd-drill/internal/scenario"
+	"github.com/etcd-drill/etcd-drill/internal/spec"
+)
+
+const (
+	// roundsPerSequence keeps a sequence to a minute or two, and short enough to shrink. A round has about one fault.
+	roundsPerSequence = 10
+	// maxRecoveries and maxJoins limit the rounds that take longest, and that leave data directories behind until the run ends.
+	maxRecoveries = 2
+	maxJoins      = 2
+	// maxFilledEntries is the length of the longest Raft log that a sequence fills.
+	maxFilledEntries = 6000
+	// largeHistory is more than the entries between two of etcd's snapshots (--snapshot-count).
+	largeHistory = 12000
+)
+
+// deck deals its cards in random order, and repeats none before it has dealt all.
+type deck[T any] struct {
+	cards []T
+	left  int
+}
+
+// deal returns the next card that suits, or false if none does. A card that does not suit stays in the deck.
+func (d *deck[T]) deal(random *rand.Rand, suits func(T) bool) (card T, found bool) {
+	for range 2 {
+		random.Shuffle(d.left, func(i, j int) { d.cards[i], d.cards[j] = d.cards[j], d.cards[i] })
+		if i := slices.IndexFunc(d.cards[:d.left], suits); i >= 0 {
+			d.left--
+			d.cards[i], d.cards[d.left] = d.cards[d.left], d.cards[i]
+			return d.cards[d.left], true
+		}
+		if !slices.ContainsFunc(d.cards, suits) {
+			break
+		}
+		d.left = len(d.cards)
+	}
+	return card, false
+}
+
+// decks are what the sequences of one hunt are drawn from. They last from one sequence to the next, so that a short hunt uses everything.
+type decks struct {
+	rounds     deck[round]
+	changes    deck[string] // steps
+	faults     deck[faults.Traits]
+	recoveries deck[recoveryMethod]
+}
+
+func newDecks(m Machine) *decks {
+	d := &decks{rounds: deck[round]{cards: rounds()}, recoveries: deck[recoveryMethod]{cards: recoveryMethods()}}
+	for _, name := range drawnFaults() {
+		if traits := (spec.Spec{Fault: name, Lose: faults.All}).FaultTraits(); traits.Unable(m.Abilities) == nil {
+			d.faults.cards = append(d.faults.cards, traits)
+		}
+	}
+	d.changes.cards = []string{"compact", "defragment: all", "move-leader: follower"}
+	for _, request := range scenario.Requests() {
+		if request != scenario.RequestFillLog && (request != scenario.RequestInvalid || m.isHardened()) {
+			d.changes.cards = append(d.changes.cards, "request: "+request)
+		}
+	}
+	return d
+}
+
+// sequence draws the steps for one cluster.
+type sequence struct {
+	*decks
+	random  *rand.Rand
+	machine Machine
+	spec    spec.Spec
+	// hasFaultyDisks is set in every other sequence, because such disks slow down all members.
+	hasFaultyDisks bool
+	isSizeFixed    bool // the user has chosen the number of members
+
+	builder *scenario.Builder
+	progress
+}
+
+// progress is what the rounds of a sequence have used up.
+type progress struct {
+	recovered  int
+	joined     int
+	bump       uint64 // the sum of the bumps so far
+	isRejected bool   // the builder has rejected a step of the current round
+}
+
+// steps draws the rounds. Each starts with writes, so that --shrink can delete whole rounds.
+func (s *sequence) steps(isLarge bool) []scenario.Step {
+	s.builder = scenario.NewBuilder(s.spec.Members, nil, s.random)
+	for n := range roundsPerSequence {
+		writes := 20 + s.random.IntN(200)
+		if isLarge && n == roundsPerSequence/2 {
+			writes = largeHistory
+		}
+		s.add("writes: %d", writes)
+		s.rounds.deal(s.random, s.try)
+	}
+	return s.builder.Steps()
+}
+
+// try draws the steps of a round until the builder accepts all of them, and reports whether it has. The cluster is then healthy.
+func (s *sequence) try(r round) bool {
+	const attempts = 8
+	for range attempts {
+		trial := *s
+		trial.builder = s.builder.Clone()
+		trial.decks = s.decks.clone()
+		r(&trial)
+		for _, step := range trial.builder.State().Ending() {
+			trial.add("%s", step)
+		}
+		if !trial.isRejected && trial.builder.CanFinish() {
+			s.builder = trial.builder
+			s.progress = trial.progress
+			s.changes = trial.changes
+			s.faults = trial.faults
+			s.recoveries = trial.recoveries
+			return true
+		}
+	}
+	return false
+}
+
+func (d *decks) clone() *decks {
+	clone := *d
+	clone.changes.cards = slices.Clone(d.changes.cards)
+	clone.faults.cards = slices.Clone(d.faults.cards)
+	clone.recoveries.cards = slices.Clone(d.recoveries.cards)
+	return &clone
+}
+
+// offer appends a step if it is possible, and reports whether it is.
+func (s *sequence) offer(text string) bool {
+	step, err := scenario.ParseStep(text)
+	return err == nil && spec.Suits(s.spec, step) && s.builder.Try(step)
+}
+
+// suits reports whether the cluster's settings allow a step.
+func (s *sequence) suits(text string) bool {
+	step, err := scenario.ParseStep(text)
+	return err == nil && spec.Suits(s.spec, step)
+}
+
+// add appends a step that the round needs.
+func (s *sequence) add(format string, args ...any) { s.require(s.offer(fmt.Sprintf(format, args...))) }
+
+// require rejects the round unless a condition holds.
+func (s *sequence) require(holds bool) { s.isRejected = s.isRejected || !holds }
+
+// sometimes offers a step in one of n cases.
+func (s *sequence) sometimes(n int, text string) {
+	if s.oneIn(n) {
+		s.offer(text)
+	}
+}
+
+func (s *sequence) oneIn(n int) bool { return s.random.IntN(n) == 0 }
+
+func (s *sequence) oneOf(choices ...string) string { return choices[s.random.IntN(len(choices))] }
+
+func (s *sequence) member() string { return s.oneOf(s.builder.State().Members()...) }

@@ -1,0 +1,64 @@
+package hunt
+
+import (
+	"slices"
+	"strconv"
+
+	"github.com/etcd-drill/etcd-drill/internal/scenario"
+	"github.com/etcd-drill/etcd-drill/internal/spec"
+)
+
+// Case is what a hunt runs: a rehearsal that its flags describe, or a sequence of steps on the cluster that they describe.
+type Case struct {
+	Command Command
+	Steps   []scenario.Step // nil for a rehearsal
+}
+
+// without returns the case without the flags that match.
+func (c Case) without(drop func(Flag) bool) Case {
+	return Case{Command: c.Command.without(drop), Steps: c.Steps}
+}
+
+// key is equal for cases that run the same.
+func (c Case) key() string {
+	return c.Command.String() + "\n" + scenario.Scenario{Steps: c.Steps}.String()
+}
+
+// File returns the text of a sequence's scenario file, which has the settings that a file can have.
+func (c Case) File() string {
+	file := scenario.Scenario{Steps: c.Steps}
+	for _, f := range c.Command {
+		if c.isInFile(f) {
+			file.Settings = append(file.Settings, scenario.Setting{Flag: f.name(), Value: f.value()})
+		}
+	}
+	return file.String()
+}
+
+// isInFile reports whether a flag moves to the scenario file. --etcd-flag replaces all of a file's etcd flags, so those stay together.
+func (c Case) isInFile(f Flag) bool {
+	if f.name() == "etcd-flag" {
+		return !slices.ContainsFunc(c.Command, func(f Flag) bool { return f.name() == "etcd-flag" && !scenario.IsAllowedEtcdFlag(f.value()) })
+	}
+	return scenario.IsSetting(f.name()) && f.value() != ""
+}
+
+// commandFor returns the command that runs the case, if a sequence's file is at the path.
+func (c Case) commandFor(path string) Command {
+	if c.Steps == nil {
+		return c.Command
+	}
+	// A hunt's --timeout is meant for a single rehearsal.
+	return append(c.Command.without(func(f Flag) bool { return c.isInFile(f) || f.name() == "timeout" }), Flag{"--scenario", path})
+}
+
+// members returns the size with which the cluster starts.
+func (c Case) members() int {
+	size := spec.DefaultSpec().Members
+	for _, f := range c.Command {
+		if n, err := strconv.Atoi(f.value()); err == nil && f.name() == "members" {
+			size = n
+		}
+	}
+	return size
+}
