@@ -71,7 +71,7 @@ var _ = Describe("rehearse --interrupt with an operation of a member", Label("cl
 		Expect(recordingOf(p.out)).To(And(HaveField("Missed", true), HaveField("Points", ContainElement("sync:member/wal/*.wal"))))
 	})
 
-	It("sweeps the points of a shard", Label("full"), func(ctx SpecContext) {
+	It("sweeps the points of a shard", func(ctx SpecContext) {
 		p := processUser().run("rehearse", strings.Fields("-w json --interrupt defragmentation --members 1 --shard 1/2")...)
 		p.expectExit(ctx, 0)
 		summary := summaryOf(p)

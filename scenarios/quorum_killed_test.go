@@ -52,7 +52,7 @@ var _ = Describe("quorum killed", Label("etcd", "disaster:quorum-killed"), func(
 			Expect(verdict).To(BeIntact())
 		},
 		Entry("3 members lose 2", Label("size:3", "short", "kube", "smoke", "fault:kill"), 3),
-		Entry("5 members lose 3", Label("size:5"), 5),
+		Entry("5 members lose 3", Label("size:5", "containers"), 5),
 		Entry("7 members lose 4", Label("size:7", "full"), 7),
 		Entry("3 members of etcd 3.6 lose 2", Label("size:3", "version:3.6", "full"), 3),
 		Entry("3 members of etcd 3.5 lose 2", Label("size:3", "version:3.5", "full"), 3),
