@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"path"
 	"strings"
 	"time"
@@ -25,7 +26,11 @@ const toolTimeout = 2 * time.Minute
 // comparison after their restart shows.
 func (e *engine) runEtcdutl(ctx context.Context, step scenario.Step) error {
 	version := e.history.drill.originalEtcd.Version
-	if semver.Compare(semver.MajorMinor("v"+version), "v3.6") < 0 && (step.Tool != scenario.ToolDefrag || strings.HasPrefix(version, "3.4.")) {
+	since := "v3.6"
+	if step.Tool == scenario.ToolDefrag {
+		since = "v3.5"
+	}
+	if semver.Compare(semver.MajorMinor("v"+version), since) < 0 {
 		return fmt.Errorf("the step is impossible: etcd %s has no etcdutl %s", version, step.Tool)
 	}
 	group, ctx := errgroup.WithContext(ctx)
@@ -54,7 +59,13 @@ func (e *engine) runEtcdutlOn(ctx context.Context, m *harness.Member, tool, vers
 	ctx, cancel := context.WithTimeout(ctx, toolTimeout)
 	defer cancel()
 	var output bytes.Buffer
-	err = m.Disk().Run(ctx, harness.Command{Program: "etcdutl", Etcd: m.Etcd(), Args: func(string) []string { return args }, Output: &output})
+	err = m.Disk().Run(ctx, harness.Command{
+		Program: "etcdutl",
+		Etcd:    m.Etcd(),
+		Input:   os.DevNull,
+		Args:    func(string) []string { return args },
+		Output:  &output,
+	})
 	if ctx.Err() != nil || !errors.As(err, new(*harness.ExitError)) {
 		return err
 	}

@@ -47,9 +47,6 @@ const (
 	// maxWithoutVerdict is the number of consecutive rehearsals without a verdict that ends the run. They probably have a common cause, such
 	// as an etcd that does not start.
 	maxWithoutVerdict = 5
-	// pointsPerRehearsal and pointsPerSequence are the groups of crash points that follow each draw, in proportion to its cost.
-	pointsPerRehearsal = 0.5
-	pointsPerSequence  = 1
 )
 
 // validateDuration checks the flags for --duration and sets their defaults.
@@ -197,9 +194,8 @@ var errNoVerdicts = fmt.Errorf("stopped early, because %d rehearsals in a row ha
 // least one, and lets the last one finish, because a rehearsal that is waiting for a stuck cluster is about to report a failure.
 func (e *exploration) runUntil(ctx context.Context, deadline time.Time) error {
 	withoutVerdict := 0
-	e.pointsDue = pointsPerRehearsal
-	for withoutVerdict < maxWithoutVerdict {
-		outcomes, err := e.runRound(ctx)
+	for round := 1; withoutVerdict < maxWithoutVerdict; round++ {
+		outcomes, err := e.runRound(ctx, round)
 		hasFailed := slices.ContainsFunc(outcomes, func(o outcome) bool { return o.result == report.Failed && o.class != hunt.Known })
 		if err != nil || hasFailed && !e.keepGoing || !time.Now().Before(deadline) {
 			return err
@@ -213,10 +209,9 @@ func (e *exploration) runUntil(ctx context.Context, deadline time.Time) error {
 	return errNoVerdicts
 }
 
-// runRound runs one sequence or rehearsal, or as many crash points as can run concurrently.
-func (e *exploration) runRound(ctx context.Context) ([]outcome, error) {
-	if e.pointsDue >= 1 || e.explorer == nil {
-		e.pointsDue--
+// runRound runs one sequence or rehearsal or, in the second of every three rounds, as many crash points as can run concurrently.
+func (e *exploration) runRound(ctx context.Context, round int) ([]outcome, error) {
+	if round%3 == 2 || e.explorer == nil {
 		if points := e.points.Next(concurrentPoints()); len(points) > 0 {
 			outcomes, err := e.rehearsePoints(ctx, points)
 			for _, o := range outcomes {
@@ -226,9 +221,7 @@ func (e *exploration) runRound(ctx context.Context) ([]outcome, error) {
 		}
 	}
 	rehearsal := e.explorer.Next()
-	e.pointsDue = max(e.pointsDue, 0) + pointsPerRehearsal
 	if rehearsal.Steps != nil {
-		e.pointsDue += pointsPerSequence - pointsPerRehearsal
 		rehearsal.Spec.Scenario = e.caseOf(rehearsal).File()
 	}
 	number := len(e.reports) + 1

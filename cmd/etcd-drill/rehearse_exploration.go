@@ -32,7 +32,6 @@ type exploration struct {
 	hunt       *hunt.Hunt
 	keepGoing  bool
 	sharedArgs []string // the arguments that all replay commands have
-	pointsDue  float64  // the groups of crash points that precede the next draw
 
 	reports        []report.Report
 	replayCommands []string // the replay command for each report

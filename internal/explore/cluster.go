@@ -13,9 +13,10 @@ const inSteps = "(steps)"
 const (
 	// clusterCandidates is the number of valid clusters to choose from. It is low, so that most clusters have the usual three members.
 	clusterCandidates = 2
-	// largeInterval is how often a sequence has a large history, and strictInterval how often etcd checks its membership changes.
-	largeInterval  = 5
-	strictInterval = 4
+	// One in so many sequences has a large history, etcd's checks of membership changes, and ordinary disks.
+	largeInterval     = 5
+	strictInterval    = 4
+	plainDiskInterval = 3
 )
 
 // searchClusters returns valid settings for a sequence. It prefers those that are neither slow nor redundant.
@@ -56,7 +57,7 @@ func (e *Explorer) withSteps(r Rehearsal) Rehearsal {
 		random:         e.random,
 		machine:        e.cfg.Machine,
 		spec:           r.Spec,
-		hasFaultyDisks: e.sequences%2 == 0,
+		hasFaultyDisks: e.sequences%plainDiskInterval != plainDiskInterval-1,
 		isSizeFixed:    e.cfg.IsFixed(Dimension{Name: "members"}),
 	}
 	e.sequences++
@@ -80,10 +81,9 @@ func (e *Explorer) stepCoverage(rehearsals []Rehearsal) []report.SettingCoverage
 		return coverage
 	}
 	var keywords []string
-	for _, fault := range e.decks.faults.cards {
+	for _, fault := range e.cfg.Machine.supportedFaults() {
 		keywords = append(keywords, fault.Name)
 	}
-	slices.Sort(keywords)
 	for _, verb := range []scenario.Verb{
 		scenario.Add, scenario.Remove, scenario.Replace, scenario.MoveLeader, scenario.Compact, scenario.Defragment, scenario.Etcdutl,
 		scenario.Backup, scenario.CopyDB, scenario.Restore, scenario.Recover,

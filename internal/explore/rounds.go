@@ -14,25 +14,49 @@ import (
 //
 // Most rounds change the state and then, while no client writes, make a member rebuild it in one of the ways that etcd has: from its
 // files, from the leader's log, from a Raft snapshot, or from a backup. The engine then compares the members.
-type round func(*sequence)
+type round struct {
+	kind string
+	draw func(*sequence)
+}
 
-// rounds returns the kinds of rounds. A repeated one is drawn more often.
-func rounds() []round {
-	return []round{
-		(*sequence).restart, (*sequence).restart, (*sequence).catchUp, (*sequence).raftSnapshot, (*sequence).raftSnapshot,
-		(*sequence).join, (*sequence).recoverIdle, (*sequence).interrupt, (*sequence).interrupt, (*sequence).stall,
-		(*sequence).outage, (*sequence).outage, (*sequence).recoverUnderLoad,
+// rounds returns the deck of rounds.
+func rounds() (all []round) {
+	add := func(copies int, kind string, draw func(*sequence)) {
+		all = append(all, slices.Repeat([]round{{kind: kind, draw: draw}}, copies)...)
 	}
+	add(3, "restart", (*sequence).restart)
+	add(1, "catch up", (*sequence).catchUp)
+	add(3, "Raft snapshot", (*sequence).raftSnapshot)
+	add(2, "join", (*sequence).join)
+	add(3, "recover while idle", (*sequence).recoverIdle)
+	add(2, "interrupt", (*sequence).interrupt)
+	add(3, "stall", (*sequence).stall)
+	add(2, "outage", (*sequence).outage)
+	add(1, "recover under load", (*sequence).recoverUnderLoad)
+	return all
 }
 
 // restart rebuilds members from their files.
 func (s *sequence) restart() {
 	s.change()
-	s.sometimes(2, "wait: 300ms") // until the database has the change, which is otherwise applied again from the WAL
+	s.restartSome()
+}
+
+// restartSome ends and restarts one or all members.
+func (s *sequence) restartSome() {
+	s.flush()
 	target := s.oneOf(s.member(), s.member(), "leader", "all")
 	s.inject(endsProcess, target)
 	s.useEtcdutl()
 	s.healAndLead(target)
+}
+
+// flush usually waits until the databases have the last change. Otherwise a member applies it again from its WAL, which hides a change that
+// it has stored wrongly.
+func (s *sequence) flush() {
+	if !s.oneIn(4) {
+		s.add("wait: 300ms")
+	}
 }
 
 // catchUp lets a member miss changes, and receive them from the leader's log.
@@ -51,7 +75,7 @@ func (s *sequence) missChanges() (member string) {
 	changes := s.dealChanges()
 	isUnrelated := func(change string) bool { return scenario.SubjectOf(change) != scenario.SubjectOf(changes[0]) }
 	if !s.oneIn(4) {
-		s.offer(s.oneOf(slices.DeleteFunc(slices.Clone(s.changes.cards), isUnrelated)...))
+		s.offer(s.oneOf(slices.DeleteFunc(slices.Clone(s.changeDeck.cards), isUnrelated)...))
 	}
 	member = s.member()
 	s.inject(func(f faults.Traits) bool { return !f.Destroys && !f.Bearable && f.Name != "lag" }, member)
@@ -59,7 +83,7 @@ func (s *sequence) missChanges() (member string) {
 	return member
 }
 
-// join rebuilds a member from nothing.
+// join rebuilds a member from nothing, which either replaces another or leaves again. A restart then often replays these changes.
 func (s *sequence) join() {
 	s.joined++
 	s.require(s.joined <= maxJoins)
@@ -67,17 +91,19 @@ func (s *sequence) join() {
 	if s.oneIn(2) {
 		s.fillLog()
 	}
-	if size := len(s.builder.State().Members()); size > 1 && !s.oneIn(4) {
+	if len(s.builder.State().Members()) > 1 && s.oneIn(2) {
 		target := s.oneOf(s.member(), "leader")
 		s.add("replace: %s", target)
 		s.lead(target)
-		return
+	} else {
+		const guest = "m9"
+		s.add("add: %s", guest)
+		s.lead(guest)
+		s.add("remove: %s", guest)
 	}
-	const guest = "m9"
-	s.require(!s.isSizeFixed || len(s.builder.State().Members()) == 1) // a single member cannot be replaced
-	s.add("add: %s", guest)
-	s.lead(guest)
-	s.add("remove: %s", guest)
+	if s.oneIn(2) {
+		s.restartSome()
+	}
 }
 
 // interrupt lets a fault strike during a request or during maintenance.
@@ -93,7 +119,9 @@ func (s *sequence) interrupt() {
 
 // stall keeps the leader from working until the others have replaced it and its clients' leases would have expired.
 func (s *sequence) stall() {
-	s.sometimes(2, "writes: pause")
+	if !s.oneIn(4) { // a write would soon block the leader entirely
+		s.add("writes: pause")
+	}
 	s.inject(func(f faults.Traits) bool { return f.ComesBack && f.Name != "lag" }, "leader")
 	s.add("wait: 4s")
 }
@@ -140,10 +168,12 @@ func recoveryMethods() []recoveryMethod {
 			s.add(step, backup, s.restoreOptions())
 		}
 	}
-	force := func(s *sequence, _ string) {
-		s.sometimes(2, "wait: 300ms")
-		s.inject(endsProcess, s.oneOf("quorum", "all"))
-		s.add("recover: force-new-cluster")
+	force := func(target string) recoveryMethod {
+		return func(s *sequence, _ string) {
+			s.flush()
+			s.inject(endsProcess, target)
+			s.add("recover: force-new-cluster")
+		}
 	}
 	return []recoveryMethod{
 		fromSnapshot("restore: {name: %s%s}"),
@@ -155,12 +185,14 @@ func recoveryMethods() []recoveryMethod {
 			s.add("restore: {name: %s%s}", backup, s.restoreOptions())
 		},
 		func(s *sequence, backup string) {
+			s.flush()
 			s.inject(endsProcess, "all")
 			s.useEtcdutl()
 			s.add("copy-db: %s", backup)
 			s.add("restore: {name: %s%s}", backup, s.restoreOptions())
 		},
-		force, force,
+		force("quorum"), // the survivor is shut down gracefully
+		force("all"),
 	}
 }
 
@@ -168,7 +200,7 @@ func recoveryMethods() []recoveryMethod {
 func (s *sequence) recoverUnderLoad() {
 	s.recovered++
 	s.require(s.recovered <= maxRecoveries)
-	method, _ := s.recoveries.deal(s.random, func(recoveryMethod) bool { return true })
+	method, _ := s.recoveryDeck.deal(s.random, func(recoveryMethod) bool { return true })
 	method(s, fmt.Sprintf("b%d", s.recovered))
 }
 
@@ -192,7 +224,7 @@ func (s *sequence) inject(isOfKind func(faults.Traits) bool, target string) {
 	fault := faults.Kill(faults.All).Traits()
 	if !isOfKind(fault) || !s.oneIn(3) {
 		var found bool
-		fault, found = s.faults.deal(s.random, func(f faults.Traits) bool { return isOfKind(f) && (s.hasFaultyDisks || !f.FaultyDisks) })
+		fault, found = s.faultDeck.deal(s.random, func(f faults.Traits) bool { return isOfKind(f) && (s.hasFaultyDisks || !f.FaultyDisks) })
 		s.require(found)
 	}
 	s.add("%s: %s", fault.Name, target)
@@ -204,7 +236,7 @@ func (s *sequence) change() { s.apply(s.dealChanges()) }
 // dealChanges returns one to three steps that change the state.
 func (s *sequence) dealChanges() (changes []string) {
 	for range 1 + s.random.IntN(3) {
-		change, _ := s.changes.deal(s.random, s.suits) // most suit any cluster
+		change, _ := s.changeDeck.deal(s.random, s.suits) // most suit any cluster
 		changes = append(changes, change)
 	}
 	return changes

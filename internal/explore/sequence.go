@@ -45,20 +45,22 @@ func (d *deck[T]) deal(random *rand.Rand, suits func(T) bool) (card T, found boo
 	return card, false
 }
 
+func (d *deck[T]) clone() *deck[T] { return &deck[T]{cards: slices.Clone(d.cards), left: d.left} }
+
 // decks are what the sequences of one hunt are drawn from. They last from one sequence to the next, so that a short hunt uses everything.
 type decks struct {
-	rounds     deck[round]
-	changes    deck[string] // steps
-	faults     deck[faults.Traits]
-	recoveries deck[recoveryMethod]
+	rounds  deck[round]
+	changes deck[string] // steps
+	// Each kind of round has its own faults and recovery methods, so that it meets all of them.
+	faults     map[string]*deck[faults.Traits]
+	recoveries map[string]*deck[recoveryMethod]
 }
 
 func newDecks(m Machine) *decks {
-	d := &decks{rounds: deck[round]{cards: rounds()}, recoveries: deck[recoveryMethod]{cards: recoveryMethods()}}
-	for _, name := range drawnFaults() {
-		if traits := (spec.Spec{Fault: name, Lose: faults.All}).FaultTraits(); traits.Unable(m.Abilities) == nil {
-			d.faults.cards = append(d.faults.cards, traits)
-		}
+	d := &decks{rounds: deck[round]{cards: rounds()}, faults: map[string]*deck[faults.Traits]{}, recoveries: map[string]*deck[recoveryMethod]{}}
+	for _, r := range rounds() {
+		d.faults[r.kind] = &deck[faults.Traits]{cards: m.supportedFaults()}
+		d.recoveries[r.kind] = &deck[recoveryMethod]{cards: recoveryMethods()}
 	}
 	d.changes.cards = []string{"compact", "defragment: all", "move-leader: follower"}
 	for _, request := range scenario.Requests() {
@@ -75,12 +77,16 @@ type sequence struct {
 	random  *rand.Rand
 	machine Machine
 	spec    spec.Spec
-	// hasFaultyDisks is set in every other sequence, because such disks slow down all members.
+	// hasFaultyDisks is not set in every sequence, because such disks slow down all members.
 	hasFaultyDisks bool
 	isSizeFixed    bool // the user has chosen the number of members
 
 	builder *scenario.Builder
 	progress
+	// The current round deals from copies of the decks, which are discarded if it is rejected.
+	changeDeck   *deck[string]
+	faultDeck    *deck[faults.Traits]
+	recoveryDeck *deck[recoveryMethod]
 }
 
 // progress is what the rounds of a sequence have used up.
@@ -111,29 +117,23 @@ func (s *sequence) try(r round) bool {
 	for range attempts {
 		trial := *s
 		trial.builder = s.builder.Clone()
-		trial.decks = s.decks.clone()
-		r(&trial)
+		trial.changeDeck = s.changes.clone()
+		trial.faultDeck = s.faults[r.kind].clone()
+		trial.recoveryDeck = s.recoveries[r.kind].clone()
+		r.draw(&trial)
 		for _, step := range trial.builder.State().Ending() {
 			trial.add("%s", step)
 		}
 		if !trial.isRejected && trial.builder.CanFinish() {
 			s.builder = trial.builder
 			s.progress = trial.progress
-			s.changes = trial.changes
-			s.faults = trial.faults
-			s.recoveries = trial.recoveries
+			s.changes = *trial.changeDeck
+			s.faults[r.kind] = trial.faultDeck
+			s.recoveries[r.kind] = trial.recoveryDeck
 			return true
 		}
 	}
 	return false
-}
-
-func (d *decks) clone() *decks {
-	clone := *d
-	clone.changes.cards = slices.Clone(d.changes.cards)
-	clone.faults.cards = slices.Clone(d.faults.cards)
-	clone.recoveries.cards = slices.Clone(d.recoveries.cards)
-	return &clone
 }
 
 // offer appends a step if it is possible, and reports whether it is.

@@ -78,7 +78,7 @@ func dimensions() []Dimension {
 		always(Dimension{Name: "separate-wal", Values: []string{"", "", on}}),
 		{Name: "restore-members", Values: []string{"", "", "", "", "1", "3"}},
 		{Name: "bump-revision", Values: []string{"", "", "1000000000"}, since: "3.6"},
-		always(Dimension{Name: "snapshot-count", Etcd: true, Values: []string{"", "100"}}),
+		{Name: "snapshot-count", Etcd: true, Values: []string{"", "100"}, inSequences: []string{"", "", "100"}},
 		{Name: "snapshot-catchup-entries", Etcd: true, Values: []string{"", "100"}, inSequences: []string{"100"}, since: "3.6"},
 		always(Dimension{Name: "election-timeout", Etcd: true, Values: []string{"", "500"}}),
 		always(Dimension{Name: "backend-batch-limit", Etcd: true, Values: []string{"", "", "100"}}),
@@ -110,6 +110,16 @@ func (m Machine) isAtLeast(version string) bool {
 // isHardened reports whether every etcd version is tested with invalid requests.
 func (m Machine) isHardened() bool {
 	return !slices.ContainsFunc(m.EtcdVersions, func(own string) bool { return semver.Compare("v"+own, "v"+spec.OldestHardenedVersion) < 0 })
+}
+
+// supportedFaults returns the faults that are drawn, and that the machine can inject.
+func (m Machine) supportedFaults() (supported []faults.Traits) {
+	for _, name := range drawnFaults() {
+		if traits := (spec.Spec{Fault: name, Lose: faults.All}).FaultTraits(); traits.Unable(m.Abilities) == nil {
+			supported = append(supported, traits)
+		}
+	}
+	return supported
 }
 
 // unableToCrash returns the reason why the machine cannot run crash points, or nil if it can.
