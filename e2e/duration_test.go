@@ -56,6 +56,10 @@ var _ = Describe("rehearse --duration", Label("cli", "etcd"), func() {
 	})
 })
 
+var _ = It("fences a removed member that has a certificate for its old address", Label("cli", "etcd"), func(ctx SpecContext) {
+	newUser().run("rehearse", strings.Fields("--tls --recovery replace --keys 100 --workers 4")...).expectExit(ctx, 0)
+})
+
 var _ = DescribeTable("rehearse --history passes", Label("cli", "etcd"),
 	func(ctx SpecContext, flags string) {
 		p := processUser().run("rehearse", strings.Fields("--keys 300 --workers 8 "+flags)...)
