@@ -135,8 +135,9 @@ func (h *scenarioHistory) startWorkload(ctx context.Context, cluster *harness.Cl
 	}
 	h.requests.Keys = h.workload.running.NewSingle()
 	h.workload.killLockHolder = h.workload.running.Hold(ctx)
-	defer h.workload.running.Throttle() // from now on, it is background traffic unless a step waits for it
-	return h.workload.AwaitFilled(ctx)
+	err = h.workload.AwaitFilled(ctx)
+	h.workload.running.Throttle() // from now on, it is background traffic unless a step waits for it
+	return err
 }
 
 // closeHistory records the incidents of the current history, if there is one, and hands its clusters over to the engine's drill. It

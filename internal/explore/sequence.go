@@ -57,7 +57,11 @@ type decks struct {
 }
 
 func newDecks(m Machine) *decks {
-	d := &decks{rounds: deck[round]{cards: rounds()}, faults: map[string]*deck[faults.Traits]{}, recoveries: map[string]*deck[recoveryMethod]{}}
+	d := &decks{
+		rounds:     deck[round]{cards: rounds()},
+		faults:     map[string]*deck[faults.Traits]{},
+		recoveries: map[string]*deck[recoveryMethod]{},
+	}
 	for _, r := range rounds() {
 		d.faults[r.kind] = &deck[faults.Traits]{cards: m.supportedFaults()}
 		d.recoveries[r.kind] = &deck[recoveryMethod]{cards: recoveryMethods()}

@@ -30,8 +30,9 @@ func (r Rehearsal) Replay() Command {
 func (r Rehearsal) upToFinding() Case {
 	c := r.Case
 	if c.Steps != nil && r.Report.Scenario != nil {
-		started := len(r.Report.Scenario.Steps)
-		if started > 0 && started < len(c.Steps) && c.Steps[started-1].EndsHistory() {
+		ran := r.Report.Scenario.Steps
+		started := len(ran)
+		if started > 0 && ran[started-1].Done && ran[started-1].Recovery != nil {
 			started++ // only a further step makes the engine compare the recovered members
 		}
 		c.Steps = c.Steps[:min(max(started, 1), len(c.Steps))]

@@ -125,7 +125,8 @@ func TestShrinkDeletesSteps(t *testing.T) {
 	r := failedSequence(t, "--etcd bin --members 3 --auth --tls --keys 300 --seed 7", steps, verify.Finding{Kind: verify.Diverged})
 	h := New(nil)
 	add(t, h, r)
-	if issue := read(t, h.Result().Findings[0].IssueFile); !strings.Contains(issue, "- etcdutl: defrag") || strings.Contains(issue, "pause: m3") {
+	issue := read(t, h.Result().Findings[0].IssueFile)
+	if !strings.Contains(issue, "- etcdutl: defrag") || strings.Contains(issue, "pause: m3") {
 		t.Errorf("want the steps up to the finding:\n%s", issue)
 	}
 	replayer := &sequenceReplayer{needed: []string{"request: user-add", "stop: m2", "heal: all"}, flakyWithout: "wait: 1s"}

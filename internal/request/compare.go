@@ -145,7 +145,8 @@ func (s *Sender) checkLeases(v view, leases []ledger.Lease) error {
 				v.leased[lease.ID], lease.ID, lease.Keys))
 		}
 		if before, seen := s.leaseTTLs[lease.ID]; seen && lease.TTL != before {
-			return violation(verify.Changed, v.member, fmt.Sprintf("reports the TTL %ds for the lease %x, which had %ds", lease.TTL, lease.ID, before))
+			text := fmt.Sprintf("reports the TTL %ds for the lease %x, which had %ds", lease.TTL, lease.ID, before)
+			return violation(verify.Changed, v.member, text)
 		}
 		s.leaseTTLs[lease.ID] = lease.TTL
 	}

@@ -38,19 +38,18 @@ func readView(ctx context.Context, member string, client *clientv3.Client) (v vi
 	getPage := func(from string) (*clientv3.GetResponse, error) {
 		return client.Get(ctx, from, clientv3.WithFromKey(), clientv3.WithSerializable(), clientv3.WithLimit(pageKeys))
 	}
-	sum := crc32.NewIEEE()
 	for page, err := range keypage.Pages(keypage.FirstKey, getPage) {
 		if err != nil {
 			return v, fmt.Errorf("read keys: %w", err)
 		}
 		for _, kv := range page.Kvs {
-			fmt.Fprintln(sum, string(kv.Key), kv.CreateRevision, kv.ModRevision, kv.Version, kv.Lease, crc32.ChecksumIEEE(kv.Value))
+			fields := fmt.Appendln(nil, string(kv.Key), kv.CreateRevision, kv.ModRevision, kv.Version, kv.Lease, crc32.ChecksumIEEE(kv.Value))
+			v.keysSum = crc32.Update(v.keysSum, crc32.IEEETable, fields)
 			if v.keys++; kv.Lease != 0 {
 				v.leased[kv.Lease] = append(v.leased[kv.Lease], ledger.Key(kv.Key))
 			}
 		}
 	}
-	v.keysSum = sum.Sum32()
 	// The put is in a branch that is never taken, so it creates no revision.
 	_, err = client.Txn(ctx).Else(clientv3.OpPut(permittedKey, "x")).Commit()
 	if v.rejectsPuts = errors.Is(err, rpctypes.ErrNoSpace) || errors.Is(err, rpctypes.ErrCorrupt); v.rejectsPuts {
