@@ -72,7 +72,7 @@ var _ = Describe("rehearse --interrupt with an operation of a member", Label("cl
 	})
 
 	It("sweeps the points of a shard", func(ctx SpecContext) {
-		p := processUser().run("rehearse", strings.Fields("-w json --interrupt defragmentation --members 1 --shard 1/2")...)
+		p := processUser().run("rehearse", strings.Fields("-w json --interrupt defragmentation --members 1 --shard 1/4")...)
 		p.expectExit(ctx, 0)
 		summary := summaryOf(p)
 		sweep := summary.Exploration.Sweep

@@ -44,6 +44,8 @@ const (
 	randomRehearsalTimeout = 5 * time.Minute
 	// timeoutsPerSequence multiplies --timeout for a sequence, which does the work of several rehearsals.
 	timeoutsPerSequence = 3
+	// rehearsalsPerPoints is the number of single rehearsals between two groups of crash points.
+	rehearsalsPerPoints = 2
 	// maxWithoutVerdict is the number of consecutive rehearsals without a verdict that ends the run. They probably have a common cause, such
 	// as an etcd that does not start.
 	maxWithoutVerdict = 5
@@ -194,8 +196,9 @@ var errNoVerdicts = fmt.Errorf("stopped early, because %d rehearsals in a row ha
 // least one, and lets the last one finish, because a rehearsal that is waiting for a stuck cluster is about to report a failure.
 func (e *exploration) runUntil(ctx context.Context, deadline time.Time) error {
 	withoutVerdict := 0
-	for round := 1; withoutVerdict < maxWithoutVerdict; round++ {
-		outcomes, err := e.runRound(ctx, round)
+	e.sincePoints = rehearsalsPerPoints - 1 // a short hunt has crash points too
+	for withoutVerdict < maxWithoutVerdict {
+		outcomes, err := e.runRound(ctx)
 		hasFailed := slices.ContainsFunc(outcomes, func(o outcome) bool { return o.result == report.Failed && o.class != hunt.Known })
 		if err != nil || hasFailed && !e.keepGoing || !time.Now().Before(deadline) {
 			return err
@@ -209,9 +212,11 @@ func (e *exploration) runUntil(ctx context.Context, deadline time.Time) error {
 	return errNoVerdicts
 }
 
-// runRound runs one sequence or rehearsal or, in the second of every three rounds, as many crash points as can run concurrently.
-func (e *exploration) runRound(ctx context.Context, round int) ([]outcome, error) {
-	if round%3 == 2 || e.explorer == nil {
+// runRound runs one sequence or rehearsal, or as many crash points as can run concurrently. Those follow each sequence and every second
+// rehearsal, and so get about half of the CPU time.
+func (e *exploration) runRound(ctx context.Context) ([]outcome, error) {
+	if e.sincePoints >= rehearsalsPerPoints || e.explorer == nil {
+		e.sincePoints = 0
 		if points := e.points.Next(concurrentPoints()); len(points) > 0 {
 			outcomes, err := e.rehearsePoints(ctx, points)
 			for _, o := range outcomes {
@@ -221,7 +226,8 @@ func (e *exploration) runRound(ctx context.Context, round int) ([]outcome, error
 		}
 	}
 	rehearsal := e.explorer.Next()
-	if rehearsal.Steps != nil {
+	if e.sincePoints++; rehearsal.Steps != nil {
+		e.sincePoints = rehearsalsPerPoints
 		rehearsal.Spec.Scenario = e.caseOf(rehearsal).File()
 	}
 	number := len(e.reports) + 1

@@ -149,8 +149,9 @@ func (s *sequence) outage() {
 	s.add("writes: pause")
 }
 
-// recoverIdle rebuilds all members right after a change.
+// recoverIdle rebuilds all members right after a change. A recovery also replaces the member list, so that has often changed too.
 func (s *sequence) recoverIdle() {
+	s.sometimes(2, "request: "+s.oneOf(scenario.RequestLearnerAdd, scenario.RequestLearnerUpdate, scenario.RequestLearnerRemove))
 	s.change()
 	s.recoverUnderLoad()
 }
