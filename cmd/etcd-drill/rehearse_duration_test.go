@@ -158,12 +158,12 @@ func TestAShortHuntUsesMostFaultsAndRequests(t *testing.T) {
 		var missing []string
 		for _, setting := range explorer.Coverage(drawn).Settings {
 			for _, count := range setting.Values {
-				if count.Rehearsals == 0 && (setting.Name == "step" || setting.Name == "request") {
+				if count.Rehearsals == 0 && slices.Contains([]string{"fault", "step", "request"}, setting.Name) {
 					missing = append(missing, count.Value)
 				}
 			}
 		}
-		if len(missing) > 4 {
+		if len(missing) > 5 {
 			t.Errorf("seed %d: no sequence has %v", seed, missing)
 		}
 	}

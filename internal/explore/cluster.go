@@ -65,7 +65,12 @@ func (e *Explorer) withSteps(r Rehearsal) Rehearsal {
 	return r
 }
 
-// stepCoverage counts the sequences that have each kind of step, and each request.
+// hasStep reports whether the draw is a sequence with a step that has the keyword.
+func (r Rehearsal) hasStep(keyword string) bool {
+	return slices.ContainsFunc(r.Steps, func(step scenario.Step) bool { return step.Keyword() == keyword })
+}
+
+// stepCoverage counts the sequences that have each kind of step other than a fault, and each request.
 func (e *Explorer) stepCoverage(rehearsals []Rehearsal) []report.SettingCoverage {
 	count := func(name string, values []string, valueOf func(scenario.Step) string) report.SettingCoverage {
 		coverage := report.SettingCoverage{Name: name}
@@ -81,9 +86,6 @@ func (e *Explorer) stepCoverage(rehearsals []Rehearsal) []report.SettingCoverage
 		return coverage
 	}
 	var keywords []string
-	for _, fault := range e.cfg.Machine.supportedFaults() {
-		keywords = append(keywords, fault.Name)
-	}
 	for _, verb := range []scenario.Verb{
 		scenario.Add, scenario.Remove, scenario.Replace, scenario.MoveLeader, scenario.Compact, scenario.Defragment, scenario.Etcdutl,
 		scenario.Backup, scenario.CopyDB, scenario.Restore, scenario.Recover,

@@ -238,7 +238,7 @@ func (e *Explorer) Coverage(rehearsals []Rehearsal) report.Coverage {
 		for _, value := range slices.Compact(slices.Clone(d.Values)) {
 			count := report.ValueCount{Value: value}
 			for _, r := range rehearsals {
-				if r.values[i] == value {
+				if r.values[i] == value || d.Name == "fault" && r.hasStep(value) {
 					count.Rehearsals++
 				}
 			}

@@ -114,11 +114,18 @@ func withStacks(failures []Failure, logs []memberLog) []Failure {
 		}
 	}
 	for _, crash := range crashes {
-		if crash.Stack.IsRuntimeError && !slices.ContainsFunc(failures, func(f Failure) bool { return f.Key() == crash.Key() }) {
+		if crash.Stack.IsRuntimeError && !slices.ContainsFunc(failures, crash.isSameCrash) {
 			failures = append(failures, crash)
 		}
 	}
 	return failures
+}
+
+// isSameCrash reports whether two failures have the same key, or are one panic that etcd has logged and then raised again in the next line
+// (pkg/schedule/schedule.go, executeJob).
+func (f Failure) isSameCrash(other Failure) bool {
+	distance := f.Stack.Line - other.Stack.Line
+	return f.Key() == other.Key() || f.node == other.node && max(distance, -distance) == 1
 }
 
 // framesIn returns how many of the innermost frames a finding's text quotes.

@@ -159,6 +159,19 @@ func TestEqualFindingsAreGrouped(t *testing.T) {
 	}
 }
 
+func TestAPanicThatIsLoggedAndRaisedAgainIsOneFinding(t *testing.T) {
+	r := crashed(t, compacting)
+	const logged = `{"level":"panic","msg":"execute job failed","panic":"runtime error: index out of range",` +
+		`"stacktrace":"a.executeJob\n\ta.go:1"}`
+	_, printed, _ := strings.Cut(panicIn(compacting...), "\n")
+	if err := writeFile(artifacts.Folder(r.Report.Folder).EtcdLog("m1-g2"), logged+"\n"+printed); err != nil {
+		t.Fatal(err)
+	}
+	if got := Failures(r.Report); len(got) != 1 {
+		t.Errorf("got %+v, want one failure", got)
+	}
+}
+
 func TestIssueHasTheFullStack(t *testing.T) {
 	deep := append(slices.Repeat([]string{"a.f"}, 20), "main.outermost")
 	r := crashed(t, deep)

@@ -22,6 +22,8 @@ const (
 	logLineBytes = 400
 	// warningLines is lower, because the faults and the misbehaving clients cause many warnings in every rehearsal.
 	warningLines = 3
+	// stepsManual is for the readers of a bug report, who may not have etcd-drill.
+	stepsManual = "https://github.com/etcd-drill/etcd-drill/blob/main/docs/scenarios.md"
 )
 
 func (g *group) issuePath() string {
@@ -137,7 +139,7 @@ func (g *group) reproductionInSteps() string {
 	return strings.Join([]string{
 		intro, code(c.File()), "Save it as `" + name + "`, and run:", code(c.commandFor(name).String()),
 		"The steps run while clients write, unless a `request` or `writes: pause` has paused them. Afterward, etcd-drill heals the cluster, " +
-			"verifies it, and kills and restarts all members under load. Its docs/scenarios.md describes each step.",
+			"verifies it, and kills and restarts all members under load. Disk faults in local processes need root. See " + stepsManual + ".",
 	}, "\n\n")
 }
 

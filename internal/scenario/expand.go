@@ -65,7 +65,9 @@ func (s *State) elementary(step Step, choose Chooser) (_ []Step, err error) {
 	case Defragment:
 		step.Target, err = s.resolve(target, choose, member.unfitToRespond)
 	case Etcdutl:
-		step.Target, err = s.resolve(Everyone(), choose, func(m member) string { return cmp.Or(m.unfitToStart(), m.unfitToCopy()) })
+		if step.Target = s.names(func(m member) bool { return m.down && m.loss == nil }); len(step.Target) == 0 {
+			err = errors.New("etcdutl works on the members that are down and have their data, and there is none. Stop or kill one first")
+		}
 	case Backup, CopyDB:
 		step.Target, err = s.backupSource(step, choose)
 	case Restore, Recover:

@@ -111,6 +111,12 @@ func suggestStep(given string) string {
 	if verb, found := synonyms[given]; found {
 		return "Did you mean " + string(verb) + "?"
 	}
+	if given == optionDuring {
+		return "It is an option of a fault, as in \"- kill: {members: leader, during: compaction}\""
+	}
+	if slices.Contains(Requests(), given) {
+		return "Did you mean \"request: " + given + "\"?"
+	}
 	if slices.Contains(methods(), given) {
 		return "Did you mean \"recover: " + given + "\"?"
 	}
@@ -126,9 +132,7 @@ func (p stepParser) value(step *Step, node *yaml.Node) (err error) {
 			return errorAt(node, "compact takes no value")
 		}
 	case Writes:
-		if node.Value != pauseWrites {
-			step.Writes, err = number(node, "number of writes", maxWrites)
-		}
+		step.Writes, err = writes(node)
 	case Request:
 		step.Request, err = choice(node, "request", Requests())
 	case Etcdutl:
@@ -198,6 +202,9 @@ func (p stepParser) option(step *Step, option string, node *yaml.Node) (err erro
 		}
 		step.Target, err = p.target(node, option)
 	case optionDuring:
+		if slices.Contains(Requests(), node.Value) && !slices.Contains(Moments(), node.Value) {
+			return errorAt(node, "a fault cannot interrupt the request %s. Send it in a step of its own before the fault", node.Value)
+		}
 		step.During, err = choice(node, "operation", Moments())
 	case optionMethod:
 		if slices.Contains([]string{"snapshot", "snapshot-before", "db", "restore"}, node.Value) {
@@ -276,6 +283,18 @@ func call(node *yaml.Node) (string, error) {
 		return "", errorAt(node, "the script's step %q looks like a typo. %s", word, hint)
 	}
 	return word, nil
+}
+
+// writes returns the number of writes to wait for, or 0 for a pause.
+func writes(node *yaml.Node) (int64, error) {
+	if node.Value == pauseWrites {
+		return 0, nil
+	}
+	n, err := number(node, "number of writes", maxWrites)
+	if err != nil {
+		err = errorAt(node, "writes takes a whole number from 1 to %d, or %s. A number also resumes the writers", maxWrites, pauseWrites)
+	}
+	return n, err
 }
 
 func duration(node *yaml.Node) (time.Duration, error) {

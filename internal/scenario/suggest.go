@@ -18,6 +18,10 @@ func suggest(given string, valid []string) string {
 			fewest = typos
 		}
 	}
+	endsInGiven := func(word string) bool { return strings.HasSuffix(word, "-"+given) }
+	if i := slices.IndexFunc(valid, endsInGiven); best == "" && i >= 0 && !slices.ContainsFunc(valid[i+1:], endsInGiven) {
+		best = valid[i]
+	}
 	if best == "" {
 		return "Choose one of " + strings.Join(valid, ", ")
 	}
