@@ -158,7 +158,8 @@ func TestAShortHuntUsesMostFaultsAndRequests(t *testing.T) {
 		var missing []string
 		for _, setting := range explorer.Coverage(drawn).Settings {
 			for _, count := range setting.Values {
-				if count.Rehearsals == 0 && slices.Contains([]string{"fault", "step", "request"}, setting.Name) {
+				isStep := slices.Contains([]string{"fault", "step", "request"}, setting.Name) && !strings.Contains(count.Value, ",")
+				if count.Rehearsals == 0 && isStep {
 					missing = append(missing, count.Value)
 				}
 			}

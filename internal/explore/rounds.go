@@ -149,9 +149,11 @@ func (s *sequence) outage() {
 	s.add("writes: pause")
 }
 
-// recoverIdle rebuilds all members right after a change. A recovery also replaces the member list, so that has often changed too.
+// recoverIdle rebuilds all members right after a change. A recovery also replaces the member list, so that has usually changed too.
 func (s *sequence) recoverIdle() {
-	s.sometimes(2, "request: "+s.oneOf(scenario.RequestLearnerAdd, scenario.RequestLearnerUpdate, scenario.RequestLearnerRemove))
+	if !s.oneIn(4) {
+		s.offer("request: " + s.oneOf(scenario.RequestLearnerAdd, scenario.RequestLearnerUpdate, scenario.RequestLearnerRemove))
+	}
 	s.change()
 	s.recoverUnderLoad()
 }
@@ -193,6 +195,7 @@ func recoveryMethods() []recoveryMethod {
 			s.add("restore: {name: %s%s}", backup, s.restoreOptions())
 		},
 		force("quorum"), // the survivor is shut down gracefully
+		force("all"),
 		force("all"),
 	}
 }

@@ -60,7 +60,9 @@ func dimensions() []Dimension {
 			inSequences: []string{"1", "2", "3", "3", "3", "3", "3", "3", "3", "3", "3", "3", "3", "4", "5", "5"},
 		},
 		// Few combinations of the other settings suit lag.
-		{Name: "fault", Values: slices.Sorted(slices.Values(append(drawnFaults(), "kill", "pause,kill", "lag", "lag", "lag", "lag,kill")))},
+		{Name: "fault", Values: slices.Sorted(slices.Values(slices.Concat(
+			drawnFaults(), []string{"kill", "pause,kill"}, slices.Repeat([]string{"lag", "lag,kill"}, 4),
+		)))},
 		{Name: "lose", Values: []string{"quorum", "quorum", "minority", "all", "leader"}},
 		{Name: "during", Values: append([]string{"", "", "", ""}, spec.Moments()...)},
 		{Name: "recovery", Values: []string{"snapshot", "snapshot-before", "replay", "db", "seed", "force-new-cluster", "replace", "restart"}},
