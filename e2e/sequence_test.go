@@ -54,7 +54,8 @@ var _ = Describe("a bug hunt that draws sequences", Label("cli", "etcd"), func()
 	// hunt runs one sequence on an etcd that changes its keys whenever it restarts.
 	hunt := func(ctx SpecContext, more ...string) *invocation {
 		etcd := wrappedEtcd("etcd", `[ -f "$data/member/snap/db" ] && perl -pi -e 's,/w00/,/x00/,g' "$data/member/snap/db"; exec "$real" "$@"`)
-		p := processUser().run("rehearse", append(strings.Fields("-w json --duration 1h --seed 1 --members 3 --auth=false --etcd "+etcd), more...)...)
+		flags := append(strings.Fields("-w json --duration 1h --seed 1 --members 3 --auth=false"), "--etcd", etcd)
+		p := processUser().run("rehearse", append(flags, more...)...)
 		p.expectExit(ctx, 1)
 		return p
 	}
