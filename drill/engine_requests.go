@@ -87,12 +87,12 @@ func (e *engine) blameIfHung(ctx context.Context, err error) error {
 }
 
 // receiver returns the member that receives a request: any member of a healthy cluster, and otherwise the leader.
-func (e *engine) receiver(ctx context.Context, state *scenario.State) (*harness.Member, error) {
-	leader, err := e.awaitLeader(ctx, state.Connected())
+func (e *engine) receiver(ctx context.Context) (*harness.Member, error) {
+	leader, err := e.awaitLeader(ctx, e.state.Connected())
 	if err != nil {
 		return nil, err
 	}
-	if members := e.cluster.Members(); state.Healthy() {
+	if members := e.cluster.Members(); e.state.Healthy() {
 		return members[e.random.IntN(len(members))], nil
 	}
 	return e.member(leader), nil
@@ -108,7 +108,7 @@ func (e *engine) send(ctx context.Context, name string) error {
 	if scenario.SubjectOf(name) == "auth" && !d.spec.Auth {
 		return errors.New("the step is impossible: the cluster was started without authentication")
 	}
-	via, err := e.receiver(ctx, e.state)
+	via, err := e.receiver(ctx)
 	if err != nil {
 		return err
 	}

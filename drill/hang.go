@@ -20,7 +20,8 @@ func (s *runState) explainHang(ctx context.Context, runErr, err error) error {
 		return err
 	}
 	passed := err == nil && s.verdict.Outcome == verify.Intact
-	timedOut := collect.TimedOut(runErr) || collect.TimedOut(err) || err != nil && ctx.Err() != nil
+	runExpired := err != nil && ctx.Err() != nil
+	timedOut := collect.TimedOut(runErr) || collect.TimedOut(err) || runExpired
 	hangs := s.hasFinding(verify.Dead) || timedOut && !passed
 	// A check that got no response leaves only a finding, which does not show whether it timed out.
 	mayHang := err == nil && s.verdict.Outcome == verify.Inconclusive && s.hasFinding(verify.NoEvidence)

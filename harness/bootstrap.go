@@ -21,7 +21,8 @@ const maxHeadStart = time.Second
 
 // firstToStart returns the member that should be running before the others start, or nil if the members have data.
 func (c *Cluster) firstToStart() *Member {
-	if len(c.members) == 0 || c.spec.Disks != nil || c.spec.Kept != nil || c.members[0].process.Load() != nil {
+	startsOnData := c.spec.Disks != nil || c.spec.Kept != nil
+	if len(c.members) == 0 || startsOnData || c.members[0].process.Load() != nil {
 		return nil
 	}
 	return slices.MinFunc(c.members, func(a, b *Member) int { return cmp.Compare(a.seat.PeerURL, b.seat.PeerURL) })

@@ -9,7 +9,7 @@ import (
 const (
 	// throttledRate is the number of writes per second that all workers of a throttled workload make together.
 	throttledRate = 50
-	// rushTail is how long the full rate lasts after Rush has ended, so that a fault that follows at once strikes under load.
+	// rushTail is how long the full rate lasts after Rush has ended, so that the next step's fault is injected under load.
 	rushTail = 250 * time.Millisecond
 )
 

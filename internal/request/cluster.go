@@ -101,7 +101,7 @@ func (s *Sender) addLearner(ctx context.Context, m load.Member) error {
 	members := list.Members
 	if !slices.ContainsFunc(members, isLearner) {
 		added, err := m.Client.MemberAddAsLearner(ctx, urls[:1])
-		if errors.Is(err, rpctypes.ErrMemberNotFound) { // etcd derives the ID from the current second, so it is that of the last learner
+		if errors.Is(err, rpctypes.ErrMemberNotFound) { // etcd derives the ID from the current second, so the removed learner had it
 			return rpctypes.ErrUnhealthy
 		} else if err != nil {
 			return err

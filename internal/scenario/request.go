@@ -42,7 +42,7 @@ func SubjectOf(request string) string {
 	return subject
 }
 
-// The maintenance during which a fault can be injected. The names are those of rehearse --during.
+// The maintenance during which a fault can be injected. rehearse --during uses the same names.
 const (
 	DuringCompaction      = "compaction"
 	DuringDefragmentation = "defragmentation"
