@@ -294,6 +294,9 @@ func TestChartInTheREADME(t *testing.T) {
 	if err := report.WriteBenchmarkSVG(&svg, b); err != nil {
 		t.Fatal(err)
 	}
+	if strings.Contains(svg.String(), "var(") {
+		t.Error("the image has CSS variables, which most image viewers draw in black")
+	}
 	notRecorded := regexp.MustCompile(`<text [^>]*>(etcd|Runtime): .*\n|, \S+ of memory`)
 	golden(t, "../../docs/bench.svg", notRecorded.ReplaceAllString(svg.String(), ""))
 }

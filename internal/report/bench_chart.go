@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// benchColors is the number of series colors in bench.css. Further series repeat them with dashed lines.
+// benchColors is the number of series colors in bench_charts.css. Further series repeat them with dashed lines.
 const benchColors = 6
 
 // linearScale maps the values from zero to end onto a chart's width or height.

@@ -17,6 +17,8 @@ var (
 	benchChartTemplates string
 	//go:embed bench.css
 	benchStyle string
+	//go:embed bench_charts.css
+	benchChartStyle string
 )
 
 // benchView is the data for bench.html and bench_plot.svg.
@@ -90,7 +92,7 @@ func benchFunctions() template.FuncMap {
 
 // WriteBenchmarkHTML writes a benchmark as a self-contained HTML document without scripts.
 func WriteBenchmarkHTML(w io.Writer, b Benchmark) error {
-	return writePage(w, benchPageTemplate+benchChartTemplates, benchFunctions(), b.view(pageStyle+benchStyle))
+	return writePage(w, benchPageTemplate+benchChartTemplates, benchFunctions(), b.view(pageStyle+benchChartStyle+benchStyle))
 }
 
 // WriteBenchmarkSVG writes the charts of the HTML report as one SVG image. The benchmark must have samples.
@@ -103,11 +105,14 @@ func WriteBenchmarkSVG(w io.Writer, b Benchmark) error {
 		phaseFrame = 160
 		phaseRow   = 46
 	)
+	// Most image viewers and converters do not support CSS variables.
+	lightTheme := strings.NewReplacer(
+		"var(--page)", "#ffffff", "var(--ink)", "#1b2027", "var(--faint)", "#59636e", "var(--line)", "#d4d9df", "var(--bad)", "#c0282d")
 	plot := struct {
 		benchView
 		Tops   []int // of each time chart, and then of the phase chart
 		Height int
-	}{benchView: b.view(benchStyle), Tops: []int{header}}
+	}{benchView: b.view(lightTheme.Replace(benchChartStyle)), Tops: []int{header}}
 	for i, chart := range plot.TimeCharts {
 		plot.Tops = append(plot.Tops, plot.Tops[i]+timeChart+legendRow*len(chart.Series))
 	}
