@@ -12,6 +12,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/drill"
 	"github.com/etcd-drill/etcd-drill/faults"
+	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/explore"
 	"github.com/etcd-drill/etcd-drill/internal/hunt"
 	"github.com/etcd-drill/etcd-drill/internal/report"
@@ -67,7 +68,16 @@ func (r *rehearseCommand) validateDuration(flags *pflag.FlagSet) error {
 	if r.recovery == recoveryAll {
 		return usage(errors.New("--duration cannot be used with --recovery all. Omit --recovery to choose randomly from all methods"))
 	}
-	return r.validateExploration(flags, "--duration")
+	if err := r.validateExploration(flags, "--duration"); err != nil {
+		return err
+	}
+	if r.spec.Interrupt != "" {
+		if err := r.validateInterrupt(flags); err != nil {
+			return err
+		}
+	}
+	// No runtime has been opened yet, so assume one that lacks nothing.
+	return r.prepareDraws(&exploration{}, flags, explore.Machine{Abilities: harness.Abilities{Local: true}})
 }
 
 // validateExploration checks the flags that --duration and a sweep have in common, and sets their defaults. The mode describes the former
@@ -168,24 +178,19 @@ func (r *rehearseCommand) runForDuration(ctx context.Context, flags *pflag.FlagS
 	if err := r.validateDuration(flags); err != nil {
 		return err
 	}
-	prepare := func(e *exploration, machine explore.Machine) (err error) {
-		e.points = explore.NewPoints(r.pointsConfig(flags, machine))
-		if r.spec.Interrupt == "" {
-			e.explorer, err = r.newExplorer(flags, machine)
-		} else if skipped := e.points.Skipped(); len(skipped) > 0 {
-			err = usage(errors.New(skipped[0].Reason))
-		}
-		return err
-	}
-	if r.spec.Interrupt != "" {
-		if err := r.validateInterrupt(flags); err != nil {
-			return err
-		}
-	}
-	if err := prepare(&exploration{}, explore.Machine{}); err != nil { // report invalid flags before etcd is prepared
-		return err
-	}
+	prepare := func(e *exploration, machine explore.Machine) error { return r.prepareDraws(e, flags, machine) }
 	return r.explore(ctx, flags, prepare, func(e *exploration) error { return e.runUntil(ctx, time.Now().Add(r.duration)) })
+}
+
+// prepareDraws sets the sources from which the exploration draws its rehearsals and crash points on the machine.
+func (r *rehearseCommand) prepareDraws(e *exploration, flags *pflag.FlagSet, machine explore.Machine) (err error) {
+	e.points = explore.NewPoints(r.pointsConfig(flags, machine))
+	if r.spec.Interrupt == "" {
+		e.explorer, err = r.newExplorer(flags, machine)
+	} else if skipped := e.points.Skipped(); len(skipped) > 0 {
+		err = usage(errors.New(skipped[0].Reason))
+	}
+	return err
 }
 
 // errNoVerdicts ends a run after maxWithoutVerdict rehearsals.

@@ -73,6 +73,15 @@ func TestReplayCommandDescribesTheDrawnRehearsal(t *testing.T) {
 	}
 }
 
+func TestDurationAcceptsEveryOperation(t *testing.T) {
+	for _, operation := range spec.Operations() {
+		r, flags := parseRehearse(t, "--duration", "1m", "--interrupt", operation)
+		if err := r.validateDuration(flags); err != nil {
+			t.Errorf("--interrupt %s: %v", operation, err)
+		}
+	}
+}
+
 func TestExplicitFlagsStayFixed(t *testing.T) {
 	_, drawn := drawRehearsals(t, capableMachine, 30, "--seed 2 --members 3 --fault kill --auth=false --etcd-flag snapshot-count=7")
 	for _, r := range drawn {
