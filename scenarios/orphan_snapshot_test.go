@@ -88,7 +88,8 @@ func crashAfterSnapshotRecord(t *trial, follower *harness.Member) (index uint64)
 	t.fill(200)
 	crash := interrupt.Crash{Victim: follower, Point: must(crashpoint.Parse("create:member/snap/*.snap,sync:member/wal/*.wal"))}
 	awaitReady := func(ctx context.Context) error { return follower.AwaitReady(ctx, t.cluster.ID(), time.Minute) }
-	must(crash.During(t.ctx, interrupt.Operation{StartsVictim: true, Run: awaitReady, Write: awaitReady}))
+	noWrites := func(context.Context) error { return nil } // the follower's WAL must end with the record of the snapshot
+	must(crash.During(t.ctx, interrupt.Operation{StartsVictim: true, Run: awaitReady, Write: awaitReady, Overlap: noWrites}))
 
 	local, _ := follower.Local()
 	received := must(filepath.Glob(filepath.Join(local.DataDir, "member/snap/*.snap.db")))
