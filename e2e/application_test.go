@@ -4,6 +4,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"strings"
 
@@ -117,6 +118,15 @@ check) [ "$(grep -c check steps)" -le 2 ] || { etcdctl get /leader; exit 3; } ;;
 		file := func(u user, steps ...string) string {
 			return u.put("outage.yaml", []byte("keys: 500\nsteps:\n  - "+strings.Join(steps, "\n  - ")+"\n"))
 		}
+
+		It("passes with the scenario in docs/application.md", Label("full"), func(ctx SpecContext) {
+			block := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindSubmatch(must(os.ReadFile("../docs/application.md")))
+			Expect(block).NotTo(BeNil())
+			u := processUser()
+			p := u.run("rehearse", "--scenario", u.put("outage.yaml", block[1]), "--app", exampleApp("cache.sh"), "--app-settle", "1s")
+			p.expectExit(ctx, 0)
+			Expect(p.report().Application.Recovered).To(BeTrue())
+		})
 
 		It("follows the steps, and stores evidence that can be verified again", func(ctx SpecContext) {
 			u := newUser()
