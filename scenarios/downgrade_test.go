@@ -51,7 +51,7 @@ var _ = Describe("an older version", Label("etcd", "disaster:back-on-an-older-ve
 	DescribeTable("etcd 3.5 starts on a snapshot of any version, but a later upgrade to 3.6 fails on data from 3.7",
 		Label("via:upgraded-after", "size:1"),
 		func(ctx SpecContext, wantErr string) {
-			l := loseAll(ctx, recovery.SavedSnapshot)
+			l := loseAll(ctx, recovery.SavedSnapshot, awaitStorageVersion)
 
 			By("planning the recovery")
 			plan := must(l.Plan(l.source, l.down, identity.FreshToken()))

@@ -2,6 +2,7 @@ package scenarios_test
 
 import (
 	"context"
+	"strings"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
@@ -22,7 +23,7 @@ var _ = Describe("a different version", Label(
 	DescribeTable("a snapshot restores every write up to its restore point on a compatible version",
 		Label("via:snapshot", "size:1"),
 		func(ctx SpecContext, warnings int, storage string) {
-			l := loseAll(ctx, recovery.SavedSnapshot)
+			l := loseAll(ctx, recovery.SavedSnapshot, awaitStorageVersion)
 
 			By("planning the recovery")
 			plan := must(l.Plan(l.source, l.down, identity.FreshToken()))
@@ -48,7 +49,7 @@ var _ = Describe("a different version", Label(
 
 	It("etcd 3.6 does not start on a snapshot of 3.7, although its etcdutl restores it; the plan is refused",
 		Label("via:refused-snapshot", "size:1", "version:3.7", "version:3.6"), func(ctx SpecContext) {
-			l := loseAll(ctx, recovery.SavedSnapshot)
+			l := loseAll(ctx, recovery.SavedSnapshot, awaitStorageVersion)
 
 			By("planning the recovery")
 			_, err := l.Plan(l.source, l.down, identity.FreshToken())
@@ -64,6 +65,15 @@ var _ = Describe("a different version", Label(
 			Expect(err).To(MatchError(ContainSubstring(`version "3.7.0" is not supported`)))
 		})
 })
+
+// awaitStorageVersion waits until the cluster has recorded its storage version, which decides where its backup can be restored. That can
+// take 4s after the first start. etcd 3.5 has no storage version.
+func awaitStorageVersion(ctx context.Context, cluster *harness.Cluster) {
+	GinkgoHelper()
+	if !strings.HasPrefix(must(status(ctx, cluster)).Version, "3.5.") {
+		Eventually(ctx, storageOf(cluster)).ShouldNot(BeEmpty())
+	}
+}
 
 // lostCluster is a drill whose members are all down and whose backup has been taken.
 type lostCluster struct {
