@@ -61,7 +61,7 @@ var _ = Describe("observe evaluates an external recovery", Label("cli", "etcd", 
 			args:   []string{"--complete-within", "8s"},
 			code:   1, wantOutput: "FAILED(?s:.*)old cluster ID",
 		}),
-		Entry("restarts the cluster without data", procedure{
+		Entry("restarts the cluster without data", Label("full"), procedure{
 			script: "stop a b c; rm -r *.etcd; start a b c",
 			code:   1, wantOutput: `FAILED\n.*cluster is empty: .*\d+ writes`,
 		}),

@@ -51,7 +51,7 @@ var _ = Describe("a stalled disk", Label("etcd", "disaster:disk-stalled", "size:
 		Entry("during the crash test", Label("full"), string(drill.EventUsing)),
 	)
 
-	It("does not fail the rehearsal if the member is too slow to catch up with the workload", func(ctx SpecContext) {
+	It("does not fail the rehearsal if the member is too slow to catch up with the workload", Label("full"), func(ctx SpecContext) {
 		report, err := rehearseWithStall(ctx, &stall{at: startOf("m1", 2, 2), duration: timeout, state: faultydisk.Slow}, 0)
 		GinkgoWriter.Println("the rehearsal returned:", err)
 		Expect(err).To(Or(Succeed(), MatchError(collect.ErrStalled)))

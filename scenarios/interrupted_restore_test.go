@@ -52,10 +52,10 @@ var _ = Describe("an interrupted restore", Label("etcd", "disaster:interrupted-r
 			Expect(runInterrupted(ctx, drill.Spec{Interrupt: spec.InterruptRunbook, OldData: true, Members: 3, Fault: fault})).To(BeIntact())
 		},
 		Entry("when it is killed", Label("size:3", "full"), "kill"),
-		Entry("when the power is lost", Label("size:3"), "lose-power"),
+		Entry("when the power is lost", Label("size:3", "full"), "lose-power"),
 	)
 
-	It("leaves no unsafe state with --force-new-cluster", Label("size:3"), func(ctx SpecContext) {
+	It("leaves no unsafe state with --force-new-cluster", Label("size:3", "full"), func(ctx SpecContext) {
 		s := drill.Spec{Interrupt: spec.InterruptRestore, Members: 3, Fault: "kill", Route: recovery.RouteForce, Lose: faults.Quorum}
 		Expect(runInterrupted(ctx, s)).To(BeIntact())
 	})
