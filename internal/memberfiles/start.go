@@ -31,7 +31,7 @@ func (f *Files) WouldStart() (answer Answer, reason string) {
 	switch {
 	case reaction == wal.Refuses && len(f.WAL.Damage) > 0:
 		return No, f.WALProblem()
-	case f.hasCorruptDatabase():
+	case f.cannotOpenDatabase():
 		return No, "its database is corrupt"
 	case reaction == wal.Refuses, reaction == wal.Unpredictable, f.Database != nil && !f.Database.IsIntact() && !f.hasEmptyDatabase():
 		return Unknown, ""
@@ -66,11 +66,10 @@ func (f *Files) hasEmptyDatabase() bool {
 	return f.Database != nil && errors.Is(f.Database.Err, recovery.ErrEmpty)
 }
 
-// hasCorruptDatabase reports whether etcd would fail to open the database. bbolt ignores the size of a file that has all used pages, and
-// does not notice what Audit finds.
-func (f *Files) hasCorruptDatabase() bool {
-	mayOpen := []error{recovery.ErrEmpty, recovery.ErrMisaligned, recovery.ErrTruncated, recovery.ErrInconsistent}
-	return f.Database.IsCorrupt() && !slices.ContainsFunc(mayOpen, func(e error) bool { return errors.Is(f.Database.Err, e) })
+// cannotOpenDatabase reports whether bbolt refuses the database. etcd checks nothing else in advance, so it starts on a file with any other
+// damage unless it happens to fail while reading the damaged part.
+func (f *Files) cannotOpenDatabase() bool {
+	return f.Database != nil && errors.Is(f.Database.Err, recovery.ErrNotBolt)
 }
 
 // wouldStartFrom is WouldStart for an etcd that starts from the Raft snapshot at an index, or from the first entry if that is 0.

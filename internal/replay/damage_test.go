@@ -72,7 +72,7 @@ func TestRandomDamage(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 0))
 			o := newOracle(t, random, recordings[seed%uint64(len(recordings))])
 			o.checkReplay(t, appliedBy(t, seed))
-			if o.checkStart(t) == memberfiles.Unknown {
+			if isUnknown := o.checkStart(t); isUnknown {
 				unknown.Add(1)
 			}
 		})
@@ -159,7 +159,8 @@ func keyspaceOf(t *testing.T, path string) keyspace {
 }
 
 // checkStart compares the prediction for a member, a damaged one if there is any, with what etcd does. That changes the member's files.
-func (o *oracle) checkStart(t *testing.T) memberfiles.Answer {
+// It reports whether an answer is missing. None is needed for a corrupt database, on which a member must not start anyway.
+func (o *oracle) checkStart(t *testing.T) (isUnknown bool) {
 	member := o.given[0]
 	for _, name := range o.given {
 		if slices.ContainsFunc(o.damaged, func(path string) bool { return strings.HasPrefix(path, filepath.Join(o.root, name)) }) {
@@ -168,7 +169,7 @@ func (o *oracle) checkStart(t *testing.T) memberfiles.Answer {
 	}
 	layout := memberfiles.At(filepath.Join(o.root, member), "")
 	if !layout.HasWAL() {
-		return memberfiles.No // etcd would create or join a cluster, depending on its settings
+		return false // etcd would create or join a cluster, depending on its settings
 	}
 	worker := withTools(t, Options{}, nil).Worker
 	files, err := memberfiles.Read(layout, func(path string) (recovery.Source, error) { return offline.Examine(t.Context(), worker, path) })
@@ -177,7 +178,7 @@ func (o *oracle) checkStart(t *testing.T) memberfiles.Answer {
 	commit := files.WAL.Startup.Commit
 	files.Close()
 	if answer == memberfiles.Unknown {
-		return answer
+		return !files.Database.IsCorrupt()
 	}
 	// The seeds share the addresses of their peers, none of which runs. This member listens elsewhere.
 	s := newServer(t, member, filepath.Join(o.root, member))
@@ -198,7 +199,7 @@ func (o *oracle) checkStart(t *testing.T) memberfiles.Answer {
 	if started != (answer == memberfiles.Yes) {
 		t.Errorf("%s: etcd started = %t, but the answer is %v (%s)", member, started, answer, reason)
 	}
-	return answer
+	return false
 }
 
 var appliedMetric = regexp.MustCompile(`(?m)^etcd_server_proposals_applied_total (\d+)$`)
