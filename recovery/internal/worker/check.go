@@ -62,10 +62,7 @@ func scanSource(task CheckTask, source *recovery.Source) error {
 	if !source.Hashed() {
 		source.Warnings = append(source.Warnings, recovery.NoChecksum)
 	}
-	err := scanDatabase(cmp.Or(task.Copy, source.Path), func(tx *bolt.Tx) error {
-		if err := checkPages(tx); err != nil {
-			return err
-		}
+	err := checkAndScan(cmp.Or(task.Copy, source.Path), func(tx *bolt.Tx) error {
 		if err := describe(tx, source, task.Copy); err != nil {
 			return err
 		}
@@ -88,11 +85,21 @@ func scanSource(task CheckTask, source *recovery.Source) error {
 	return readMemberFiles(task, source)
 }
 
+// maxPageErrors is the number of errors after which bbolt's check is abandoned, because a cycle causes them forever. An abandoned check may
+// crash the worker, so it normally runs to its end.
+const maxPageErrors = 1000
+
 // checkPages runs bbolt's consistency check and returns the first error.
 func checkPages(tx *bolt.Tx) (first error) {
+	pages := uint64(tx.Size()) / uint64(tx.DB().Info().PageSize)
+	defer limitMemory(glanceMemory + pages*memoryPerPage)()
+	count := 0
 	for err := range tx.Check() {
 		if first == nil {
 			first = fmt.Errorf("%w: %w", recovery.ErrBadStructure, err)
+		}
+		if count++; count == maxPageErrors {
+			break
 		}
 	}
 	return first
@@ -101,11 +108,24 @@ func checkPages(tx *bolt.Tx) (first error) {
 // lockTimeout is how long to wait for a database's file lock. blob.HeldOpen holds the lock briefly.
 const lockTimeout = time.Second
 
-// viewDatabase opens a database read-only and calls view. It fails if another process has the database open for writing. Because nothing is
-// written, a panic is attributed to the file's content and returned as recovery.ErrBadStructure.
-func viewDatabase(path string, view func(*bolt.Tx) error) error { return viewWithFlags(path, 0, view) }
+// viewDatabase opens a database read-only and calls view, which must need little memory. It fails if another process has the database open
+// for writing. Because nothing is written, a panic is attributed to the file's content and returned as recovery.ErrBadStructure.
+func viewDatabase(path string, view func(*bolt.Tx) error) error {
+	defer limitMemory(glanceMemory)()
+	return viewWithFlags(path, 0, view)
+}
 
-// scanDatabase is like viewDatabase, for a view that reads the whole database.
+// checkAndScan is like scanDatabase, for a database whose pages have not been checked.
+func checkAndScan(path string, view func(*bolt.Tx) error) error {
+	return scanDatabase(path, func(tx *bolt.Tx) error {
+		if err := checkPages(tx); err != nil {
+			return err
+		}
+		return view(tx)
+	})
+}
+
+// scanDatabase is like viewDatabase, for a view that reads the whole database and may need any amount of memory.
 func scanDatabase(path string, view func(*bolt.Tx) error) error {
 	return viewWithFlags(path, scanMmapFlags, func(tx *bolt.Tx) error {
 		enableReadahead(tx)

@@ -36,13 +36,14 @@ type PeekTask struct {
 // peek returns a partial manifest for each path, with restore point 0 if the database is unreadable. It fails only if the machine runs out
 // of a resource, because the caller would otherwise skip a valid backup.
 func peek(task PeekTask) (resp Response, err error) {
+	view, read := viewDatabase, peekDatabase
+	if task.Keys {
+		view = checkAndScan
+		read = func(tx *bolt.Tx, source *recovery.Source) error { return describe(tx, source, "") }
+	}
 	for _, path := range task.Paths {
 		source := recovery.Source{Path: path}
-		read := peekDatabase
-		if task.Keys {
-			read = func(tx *bolt.Tx, source *recovery.Source) error { return describe(tx, source, "") }
-		}
-		err := viewDatabase(path, func(tx *bolt.Tx) error { return read(tx, &source) })
+		err := view(path, func(tx *bolt.Tx) error { return read(tx, &source) })
 		if exitcause.Exhausted(err) {
 			return Response{}, err
 		}
@@ -52,8 +53,8 @@ func peek(task PeekTask) (resp Response, err error) {
 		resp.Peeked = append(resp.Peeked, source)
 	}
 	if task.Older != "" {
-		err = viewDatabase(task.Older, func(older *bolt.Tx) error {
-			return viewDatabase(task.Newer, func(newer *bolt.Tx) (err error) {
+		err = view(task.Older, func(older *bolt.Tx) error {
+			return view(task.Newer, func(newer *bolt.Tx) (err error) {
 				if task.Keys {
 					resp.MissingKeys, err = missingKeys(older, newer)
 					return err
