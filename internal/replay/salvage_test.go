@@ -262,3 +262,44 @@ func TestExpiredKeyIsNoObjection(t *testing.T) {
 		}
 	}
 }
+
+// loseMiddleOf overwrites a part of a value wherever the database has it, as a lost write of one of its pages does.
+func loseMiddleOf(t *testing.T, dir, value string) string {
+	t.Helper()
+	content, err := os.ReadFile(databaseIn(dir))
+	check(t, err)
+	torn := value[:len(value)/3] + strings.Repeat("?", len(value)/3) + value[len(value)/3*2:]
+	check(t, os.WriteFile(databaseIn(dir), bytes.ReplaceAll(content, []byte(value), []byte(torn)), 0o600))
+	return dir
+}
+
+func TestTornValueIsRecoveredFromTheWAL(t *testing.T) {
+	t.Parallel()
+	value := strings.Repeat("0123456789", 1200)
+	start := aged().large("old", 3)
+	for name, written := range map[string]raftLog{"created": start.swap("large", 0, value), "updated": start.swap("old5", 7, value)} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			l := written.large("new", 3)
+			result, err := replayed(t, Options{}, loseMiddleOf(t, purged(t, l, l), value))
+			wantInFull(t, l, result, err)
+			if !bytes.Contains(contentOf(t, result.File), []byte(value)) {
+				t.Error("the result lacks the value")
+			}
+		})
+	}
+}
+
+// At every start, an application tries to create its keys, of which one has a random value.
+func TestRepeatedCreationIsNoTornValue(t *testing.T) {
+	t.Parallel()
+	create := func(l raftLog, random string) raftLog {
+		return l.swap("first", 0, "constant").swap("identity", 0, strings.Repeat(random, 2000)).swap("last", 0, "constant")
+	}
+	created := create(aged(), "a")
+	l := create(created, "b")
+	result, err := replayed(t, Options{}, withDatabase(t, stopped(t, 1, l[created.last():], l.last()), backupOf(t, l)))
+	if err != nil || result.Salvaged || !result.Complete {
+		t.Errorf("got %+v and %v, want a complete result from the database as it is", result, err)
+	}
+}

@@ -15,6 +15,8 @@ type evidence struct {
 	directories []*dbpages.Directory
 	history     *history
 	marks       marks
+	// loggedSince is a revision after which the WAL has every write. See firstUpdate.
+	loggedSince int64
 	// copies has every record of every leaf, whether it is in use or free, sorted by revision.
 	copies []recordCopy
 	leaves []leafID
@@ -75,6 +77,7 @@ func gather(ctx context.Context, files []*dbpages.File, log Log) (*evidence, err
 	}
 	slices.SortFunc(e.copies, func(a, b recordCopy) int { return a.Compare(b.Revision) })
 	e.marks = findMarks(h.puts)
+	e.loggedSince = e.marks.firstUpdate(h.puts)
 	e.judgeCopies()
 	e.findCompactions()
 	return e, nil
@@ -101,6 +104,7 @@ func (e *evidence) addCopy(r dbpages.Record, leaf int) {
 			hasOtherRevision := put.revision != 0 && put.revision != r.Main
 			put.isRepeated = put.isRepeated || hasOtherRevision || isInherited
 			put.revision = r.Main
+			put.isUpdate = r.Version > 1
 			h.puts[hash] = put
 		}
 		c.isUnlogged = !c.isLogged && !isInherited

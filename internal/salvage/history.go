@@ -40,6 +40,8 @@ type loggedPut struct {
 	mark
 	// isRepeated is set if several entries or several revisions have it.
 	isRepeated bool
+	// isUpdate is set if its record is not the key's first.
+	isUpdate bool
 }
 
 // keyUse describes the requests for one key.

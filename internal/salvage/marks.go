@@ -91,3 +91,15 @@ func (all marks) firstRevision() int64 {
 	}
 	return all[0].revision
 }
+
+// firstUpdate is like firstRevision, but relies on no mark that creates a key. An application that tries to create its keys at every start
+// repeats old records in their original order, so that their marks confirm each other.
+func (all marks) firstUpdate(puts map[uint64]loggedPut) int64 {
+	first := int64(math.MaxInt64)
+	for _, put := range puts {
+		if put.isUpdate && !put.isRepeated && all.atOrBefore(put.index) == put.mark {
+			first = min(first, put.revision)
+		}
+	}
+	return first
+}

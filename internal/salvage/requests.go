@@ -119,6 +119,8 @@ func (x *examination) examinePut(index uint64, w write, admitted answer) {
 	state, exists := x.keys.watched[key]
 	changes := min(admitted, x.history.isValid(w, index), w.isReached(key, state))
 	switch {
+	case exists && x.isTorn(state, index, w.put):
+		x.complain(x.existing, key, index, yes)
 	case exists:
 		x.complain(x.existing, key, index, changes)
 	case inherits(w.put), index < x.leasedUntil[key]:
@@ -127,6 +129,18 @@ func (x *examination) examinePut(index uint64, w write, admitted answer) {
 	default:
 		x.complain(x.missing, key, index, changes)
 	}
+}
+
+// isTorn reports whether a key's record is an entry's put with other bytes in its value, as after a lost write in the middle of a page. The
+// record must have the put's size, lease and place among the marks, and no entry may have written it as it is.
+func (x *examination) isTorn(state keyState, index uint64, put *pb.PutRequest) bool {
+	hasShape := len(state.value) == len(put.GetValue()) && state.lease == put.GetLease()
+	hasPlace := state.modified > x.loggedSince && x.marks.mayBeWithin(index, state.modified, state.modified)
+	if !hasShape || !hasPlace || x.history.keys[string(put.GetKey())].isInherited {
+		return false
+	}
+	_, isLogged := x.history.puts[x.history.hashPut(put.GetKey(), state.value, state.lease)]
+	return !isLogged
 }
 
 // withdraw drops the complaints about the keys that a write can have left as the tree has them.
