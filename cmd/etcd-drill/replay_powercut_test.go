@@ -13,8 +13,8 @@ import (
 	"strconv"
 	"strings"
 	"sync"
-	"syscall"
 	"testing"
+	"time"
 
 	bolt "go.etcd.io/bbolt"
 	"go.etcd.io/etcd/api/v3/mvccpb"
@@ -84,6 +84,8 @@ type cutTrial struct {
 	ledger writeLedger
 	// whole also has those that the WAL has lost.
 	whole writeLedger
+	// failed has the request during which etcd has crashed on the corrupt file, if any.
+	failed writeLedger
 	// hasServed is set if etcd has acknowledged requests on the corrupt file.
 	hasServed bool
 }
@@ -111,13 +113,16 @@ func newCutTrial(t *testing.T, r *pageRecording, seed uint64) *cutTrial {
 
 // restart starts etcd on the files, as a service manager would. If it runs, clients may use it.
 func (c *cutTrial) restart(random *rand.Rand) {
-	m := startSoleMember(c.t, c.dir)
-	defer m.stop(syscall.SIGTERM)
-	if c.situation = "after a failed start"; m.hasExited() {
+	// etcd can loop on a corrupt file, and then uses ever more memory. Killing one that is merely slow is a valid trial too.
+	const patience = 10 * time.Second
+	m := launchSoleMember(c.t, c.dir)
+	defer m.stopWithin(patience)
+	if c.situation = "after a failed start"; m.waitUntilServing(c.t.Context(), patience) != nil {
 		return
 	}
 	w := newCutWorkload(c.t, random, c.ledger)
-	if c.situation = "after a start"; random.IntN(3) == 0 || w.tryConnect(m) != nil {
+	isStateKnown := len(c.ledger) == len(c.whole) // otherwise, the database may be ahead of the WAL
+	if c.situation = "after a start"; random.IntN(3) == 0 || !isStateKnown || w.tryConnect(m) != nil {
 		return
 	}
 	for range 1 + random.IntN(30) {
@@ -127,6 +132,7 @@ func (c *cutTrial) restart(random *rand.Rand) {
 	}
 	c.situation = "after serving clients"
 	c.ledger = w.ledger
+	c.failed = w.failed
 	c.hasServed = true
 }
 
@@ -178,7 +184,8 @@ func (c *cutTrial) recover() (outcome string) {
 	t.Logf("revision %d, base %d, holes %v, %d in doubt, %q", result.Revision, result.BaseRevision, result.MissingRevisions, result.InDoubt,
 		result.Doubt)
 	// The manual says that a loss can go undetected in a database whose last entries no WAL has.
-	if c.isAheadOfWAL(result) && hasWarning(result, "may have lost keys") {
+	isUnaudited := len(c.whole) > len(c.ledger) && !result.Salvaged && result.Entries == 0
+	if isUnaudited && !result.Complete && hasWarning(result, "may have lost keys") {
 		return suspected
 	}
 	c.compare(result)
@@ -191,11 +198,6 @@ func (c *cutTrial) recover() (outcome string) {
 	return asItIs
 }
 
-// isAheadOfWAL reports whether the result is the database as it is, and admits that the WAL has lost its end.
-func (c *cutTrial) isAheadOfWAL(result replayResult) bool {
-	return len(c.whole) > len(c.ledger) && !result.Salvaged && result.Entries == 0 && !result.Complete
-}
-
 func hasWarning(result replayResult, text string) bool {
 	return slices.ContainsFunc(result.Warnings, func(warning string) bool { return strings.Contains(warning, text) })
 }
@@ -203,9 +205,12 @@ func hasWarning(result replayResult, text string) bool {
 // compare checks a saved file against the ledger.
 func (c *cutTrial) compare(result replayResult) {
 	t := c.t
+	if result.Revision > c.ledger.state(0).revision {
+		c.ledger = slices.Concat(c.ledger, c.failed)
+	}
 	got, want := readSnapshotState(t, result.File), c.ledger.state(0)
 	// A database can be ahead of a WAL that has lost its end, and a result with holes can leave out the last entries.
-	isAhead := !result.Salvaged && result.BaseRevision >= want.revision && len(c.whole) > len(c.ledger) && !c.hasServed
+	isAhead := !result.Salvaged && result.BaseRevision >= want.revision && len(c.whole) > len(c.ledger)
 	if isAhead {
 		want = c.whole.state(result.Revision)
 	} else if result.InDoubt > 0 {
@@ -223,7 +228,7 @@ func (c *cutTrial) compare(result replayResult) {
 		if hasHoles || c.hasServed { // a lost key that is written again starts at version 1
 			saved.created, saved.version = k.created, k.version
 		}
-		if c.isAheadOfWAL(result) && len(saved.value) == len(k.value) { // nothing shows a torn value, as the manual says
+		if isAhead && len(saved.value) == len(k.value) { // without the WAL, nothing shows a torn value, as the manual says
 			saved.value = k.value
 		}
 		if exists && saved != k {
@@ -243,11 +248,21 @@ func (c *cutTrial) compare(result replayResult) {
 	if isAhead || result.InDoubt > 0 { // the revision does not show which leases and roles to expect
 		return
 	}
-	if !hasWarning(result, "leases is lost") && !maps.Equal(got.ttls, want.ttls) {
-		t.Errorf("got the leases %v, want %v", got.ttls, want.ttls)
+	if !hasWarning(result, "leases is lost") {
+		c.compareLeases(got.ttls, want.ttls)
 	}
 	if !slices.Equal(got.roles, slices.Sorted(slices.Values(want.roles))) {
 		t.Errorf("got the roles %v, want %v", got.roles, want.roles)
+	}
+}
+
+// compareLeases also accepts the effect of a request that the WAL has lost, because the page with the leases may have it.
+func (c *cutTrial) compareLeases(got, want map[int64]int64) {
+	last := c.whole.state(0).ttls
+	for _, id := range slices.Concat(slices.Collect(maps.Keys(got)), slices.Collect(maps.Keys(want))) {
+		if got[id] != want[id] && got[id] != last[id] {
+			c.t.Errorf("lease %x has the TTL %d, want %d", id, got[id], want[id])
+		}
 	}
 }
 

@@ -42,8 +42,15 @@ type soleMember struct {
 	exited  chan struct{}
 }
 
-// startSoleMember starts etcd, and waits until it serves requests or has exited.
+// startSoleMember starts etcd, and waits until it serves requests.
 func startSoleMember(t *testing.T, dataDir string, flags ...string) *soleMember {
+	t.Helper()
+	m := launchSoleMember(t, dataDir, flags...)
+	succeed(t, m.waitUntilServing(t.Context(), 2*time.Minute))
+	return m
+}
+
+func launchSoleMember(t *testing.T, dataDir string, flags ...string) *soleMember {
 	t.Helper()
 	var urls [2]string
 	for i := range urls {
@@ -67,8 +74,13 @@ func startSoleMember(t *testing.T, dataDir string, flags ...string) *soleMember 
 		_ = m.process.Wait() // it is killed, or it crashes
 	}()
 	t.Cleanup(func() { m.stop(syscall.SIGKILL) })
-	condition := await.Condition{Name: "etcd", Interval: 20 * time.Millisecond, Timeout: 2 * time.Minute}
-	succeed(t, await.Until(t.Context(), condition, func(ctx context.Context) error {
+	return m
+}
+
+// waitUntilServing returns an error if etcd exits or does not respond in time.
+func (m *soleMember) waitUntilServing(ctx context.Context, timeout time.Duration) error {
+	condition := await.Condition{Name: "etcd", Interval: 20 * time.Millisecond, Timeout: timeout}
+	err := await.Until(ctx, condition, func(ctx context.Context) error {
 		if m.hasExited() {
 			return nil
 		}
@@ -82,8 +94,11 @@ func startSoleMember(t *testing.T, dataDir string, flags ...string) *soleMember 
 			err = nil
 		}
 		return errors.Join(err, client.Close())
-	}))
-	return m
+	})
+	if m.hasExited() {
+		return errors.New("etcd has exited")
+	}
+	return err
 }
 
 // login returns a client for a user whose password is the name, or for nobody.
@@ -106,6 +121,13 @@ func (m *soleMember) hasExited() bool {
 func (m *soleMember) stop(signal syscall.Signal) {
 	_ = m.process.Process.Signal(signal) // it may have exited
 	<-m.exited
+}
+
+// stopWithin sends SIGTERM and, after a timeout, SIGKILL, as a service manager does.
+func (m *soleMember) stopWithin(timeout time.Duration) {
+	kill := time.AfterFunc(timeout, func() { m.stop(syscall.SIGKILL) })
+	defer kill.Stop()
+	m.stop(syscall.SIGTERM)
 }
 
 const pageBytes = 4096

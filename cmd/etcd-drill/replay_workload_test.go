@@ -50,6 +50,8 @@ type cutWorkload struct {
 	random    *rand.Rand
 	root, app *clientv3.Client
 	ledger    writeLedger
+	// failed has the transactions that got no response. etcd may have logged them.
+	failed writeLedger
 	*ledgerState
 	count          int
 	nextCompaction int64
@@ -251,8 +253,11 @@ func (w *cutWorkload) send(client *clientv3.Client, guard []clientv3.Cmp, puts m
 		request = clientv3.OpTxn(guard, ops, nil)
 	}
 	response, err := client.Do(ctx, request)
-	if err == nil && (guard == nil || response.Txn().Succeeded) {
-		w.acknowledge(func(s *ledgerState) { s.change(puts, deletes) })
+	effect := func(s *ledgerState) { s.change(puts, deletes) }
+	if err != nil {
+		w.failed = append(w.failed, effect)
+	} else if guard == nil || response.Txn().Succeeded {
+		w.acknowledge(effect)
 	}
 	return err
 }

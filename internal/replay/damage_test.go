@@ -30,6 +30,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/linked"
 	"github.com/etcd-drill/etcd-drill/harness/release"
 	"github.com/etcd-drill/etcd-drill/internal/memberfiles"
+	"github.com/etcd-drill/etcd-drill/internal/sys/holes"
 	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 	"github.com/etcd-drill/etcd-drill/recovery"
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
@@ -113,6 +114,10 @@ func (o *oracle) checkReplay(t *testing.T, options Options) {
 	}
 	var reached int64
 	for _, saved := range results {
+		if len(saved.MissingRevisions) > 0 {
+			o.checkHoles(t, saved)
+			continue
+		}
 		if maps.Equal(keyspaceOf(t, saved.File), o.states[saved.Revision]) {
 			reached = max(reached, saved.Revision)
 			continue
@@ -132,6 +137,22 @@ func (o *oracle) checkReplay(t *testing.T, options Options) {
 	}
 	if len(o.damaged) == 0 && len(o.given) > len(o.members)/2 && (!result.Complete || result.Revision != o.revision) {
 		t.Errorf("got an incomplete result for undamaged files from a majority, which reached revision %d", o.revision)
+	}
+}
+
+// checkHoles requires that a result lacks only the keys that it announces, and that all others are current.
+func (o *oracle) checkHoles(t *testing.T, saved Result) {
+	got, want := keyspaceOf(t, saved.File), o.states[saved.Revision]
+	for key, k := range want {
+		isAnnounced := slices.ContainsFunc(saved.MissingRevisions, func(r holes.Range) bool { return r.From <= k.modified && k.modified <= r.To })
+		if _, exists := got[key]; !exists && !isAnnounced {
+			t.Errorf("%s from revision %d is missing", key, k.modified)
+		}
+	}
+	for key, k := range got {
+		if k.modified != want[key].modified || k.value != want[key].value && !o.altered[saved.Base] {
+			t.Errorf("%s from revision %d differs from the ledger at revision %d", key, k.modified, saved.Revision)
+		}
 	}
 }
 

@@ -266,6 +266,7 @@ func follow(t *testing.T, o Options, remedy Remedy) Result {
 	o.Ignore = remedy.ignore
 	o.Before = remedy.before
 	o.Force = remedy.needsForce
+	o.AllowMissingKeys = remedy.hasHoles
 	result, err := replayed(t, o, remedy.paths...)
 	if err != nil || result.Revision != remedy.Revision {
 		t.Fatalf("%s: got revision %d and %v, want revision %d", remedy.Command, result.Revision, err, remedy.Revision)

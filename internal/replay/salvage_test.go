@@ -128,7 +128,6 @@ func TestHolesNeedTheFlagAndStayVisible(t *testing.T) {
 	if !errors.Is(err, ErrHoles) || len(refusal.Remedies) != 1 || !strings.Contains(refusal.Remedies[0].Command, "--allow-missing-keys") {
 		t.Fatalf("got %+v and %v, want a command with the flag", refusal, err)
 	}
-	o.AllowMissingKeys = true
 	result := follow(t, o, refusal.Remedies[0])
 	if result.Complete || result.Revision != 43 || len(result.MissingRevisions) != 1 || result.MissingRevisions[0].From != 2 {
 		t.Fatalf("got %+v, want revision 43 and a hole at the start", result)
@@ -140,6 +139,7 @@ func TestHolesNeedTheFlagAndStayVisible(t *testing.T) {
 		}
 	}
 	later := l.put("later")
+	o.AllowMissingKeys = true
 	again, err := replayed(t, o, result.File, stopped(t, 1, later[aged().last():], later.last()))
 	if err != nil || again.Complete || !slices.Equal(again.MissingRevisions, result.MissingRevisions) {
 		t.Errorf("got %+v and %v from the result, want %s", again, err, holes.Describe(result.MissingRevisions))
