@@ -34,7 +34,7 @@ func claimBillionsOfPages(page []byte) {
 	binary.LittleEndian.PutUint32(page[overflowOffset:], math.MaxUint32)
 }
 
-// withEditedPage returns a copy of a database in which edit has changed the root page of a bucket, or of the list of buckets if that is nil.
+// withEditedPage returns a copy of a database in which edit has changed the root page of a bucket. A nil bucket is the list of buckets.
 func withEditedPage(t *testing.T, database string, hasFreelist bool, bucket []byte, edit func(page []byte)) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "db")
