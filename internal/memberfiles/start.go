@@ -66,8 +66,8 @@ func (f *Files) hasEmptyDatabase() bool {
 	return f.Database != nil && errors.Is(f.Database.Err, recovery.ErrEmpty)
 }
 
-// cannotOpenDatabase reports whether bbolt refuses the database. etcd checks nothing else in advance, so it starts on a file with any other
-// damage unless it happens to fail while reading the damaged part.
+// cannotOpenDatabase reports whether the database has no valid meta page. Other damage may or may not stop etcd, which verifies less at
+// startup than an Examiner does.
 func (f *Files) cannotOpenDatabase() bool {
 	return f.Database != nil && errors.Is(f.Database.Err, recovery.ErrNotBolt)
 }
