@@ -35,11 +35,12 @@ func Is(err error) bool {
 
 // isConnectTimeout reports whether gRPC gave up connecting, which on a busy machine happens even on loopback. gRPC keeps only the text of
 // the error, which depends on whether the time ran out in the dial, the TLS handshake or the HTTP/2 handshake. In the last case, gRPC
-// closes its own end of the connection (internal/transport/http2_client.go, NewHTTP2Client).
+// closes its own end of the connection (internal/transport/http2_client.go, NewHTTP2Client). If the handshake ends at that moment, gRPC
+// uses the closed connection, and the request fails with a read error instead of a connection error.
 func isConnectTimeout(s *status.Status) bool {
-	causes := []error{os.ErrDeadlineExceeded, context.DeadlineExceeded, net.ErrClosed}
-	return s.Code() == codes.Unavailable && strings.HasPrefix(s.Message(), "connection error") &&
-		slices.ContainsFunc(causes, func(cause error) bool { return strings.Contains(s.Message(), cause.Error()) })
+	mentions := func(cause error) bool { return strings.Contains(s.Message(), cause.Error()) }
+	isLate := strings.HasPrefix(s.Message(), "connection error") && (mentions(os.ErrDeadlineExceeded) || mentions(context.DeadlineExceeded))
+	return s.Code() == codes.Unavailable && (isLate || mentions(net.ErrClosed))
 }
 
 // messages lists the transient errors by their text, because several have no gRPC code of their own, and rpctypes.Error does not recognize

@@ -1,10 +1,12 @@
 package transient
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"net"
+	"sync"
 	"testing"
 	"time"
 
@@ -35,6 +37,7 @@ func TestIs(t *testing.T) {
 		{err: rpctypes.ErrGRPCNoSpace},
 		{err: status.Error(codes.Unavailable, "connection refused")},
 		{err: status.Error(codes.Unavailable, `connection error: desc = "error reading server preface: EOF"`)},
+		{err: status.Error(codes.Unavailable, "error reading from server: EOF")},
 	} {
 		converted := rpctypes.Error(tc.err)
 		for _, err := range []error{tc.err, converted, fmt.Errorf("put: %w", errors.Join(converted))} {
@@ -65,4 +68,62 @@ func TestIsRecognizesASlowHandshake(t *testing.T) {
 			g.Expect(Is(err)).To(BeTrue(), err.Error())
 		})
 	}
+}
+
+// lateKey identifies the request on a lateConn.
+const lateKey = "late key"
+
+// lateConn delivers the server's half of the handshake only after gRPC has closed the connection. It then hides the closure until gRPC has
+// written the request, because gRPC would silently repeat a request that it has not written.
+type lateConn struct {
+	net.Conn
+	closed, requested chan struct{}
+	closeOnce         sync.Once
+	hasRead           bool
+}
+
+func (c *lateConn) Read(p []byte) (int, error) {
+	if c.hasRead {
+		<-c.requested
+		return c.Conn.Read(p)
+	}
+	c.hasRead = true
+	n, err := c.Conn.Read(p)
+	<-c.closed
+	return n, err
+}
+
+func (c *lateConn) Write(p []byte) (int, error) {
+	if bytes.Contains(p, []byte(lateKey)) {
+		close(c.requested)
+	}
+	_, _ = c.Conn.Write(p) // Read reports the failure
+	return len(p), nil
+}
+
+func (c *lateConn) Close() error {
+	defer c.closeOnce.Do(func() { close(c.closed) })
+	return c.Conn.Close()
+}
+
+// If the handshake ends just as the time runs out, gRPC both closes the connection and uses it.
+func TestIsRecognizesAHandshakeThatEndsAtTheDeadline(t *testing.T) {
+	g := NewWithT(t)
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	g.Expect(err).NotTo(HaveOccurred())
+	server := grpc.NewServer()
+	go func() { _ = server.Serve(listener) }() // returns on Stop
+	t.Cleanup(server.Stop)
+	dial := func(ctx context.Context, address string) (net.Conn, error) {
+		conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+		return &lateConn{Conn: conn, closed: make(chan struct{}), requested: make(chan struct{})}, err
+	}
+	conn, err := grpc.NewClient(listener.Addr().String(), grpc.WithTransportCredentials(insecure.NewCredentials()),
+		grpc.WithContextDialer(dial), grpc.WithConnectParams(grpc.ConnectParams{MinConnectTimeout: 200 * time.Millisecond}))
+	g.Expect(err).NotTo(HaveOccurred())
+	t.Cleanup(func() { g.Expect(conn.Close()).To(Succeed()) })
+
+	_, err = pb.NewKVClient(conn).Range(t.Context(), &pb.RangeRequest{Key: []byte(lateKey)}, grpc.WaitForReady(true))
+	g.Expect(err).To(MatchError(ContainSubstring("error reading from server")))
+	g.Expect(Is(err)).To(BeTrue(), err.Error())
 }
