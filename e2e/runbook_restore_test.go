@@ -40,7 +40,9 @@ var _ = Describe("etcd-drill restore as a runbook", Label("cli", "etcd"), func()
 	oldDataStates := []verify.EndingKind{verify.OldData, verify.Complete}
 	separateWALStates := []verify.EndingKind{verify.OldData, verify.Refused, verify.Complete}
 	emptyHostStates := []verify.EndingKind{verify.Refused, verify.Complete}
-	DescribeTable("leaves no unsafe state when it is interrupted, and finishes when it is run again",
+	// These specs run 12 restores at a time for minutes. That starves the clusters of other specs, and etcd can revoke leases early if its
+	// leader gets no CPU time (docs/etcd-bugs/paused-leader.md).
+	DescribeTable("leaves no unsafe state when it is interrupted, and finishes when it is run again", Serial,
 		func(ctx SpecContext, etcdFlags string, wantStates []verify.EndingKind, args ...string) {
 			p := interruptRunbook(exampleRunbook(name)+etcdFlags, args...)
 			p.expectExit(ctx, 0)
