@@ -75,14 +75,30 @@ func (r *replay) ruleOut(b *base, reason error) {
 	r.corrupt = slices.Insert(r.corrupt, 0, corruptFile{base: b, reason: r.noBackup})
 }
 
+// appliedLog returns a WAL and the last of its entries that the base claims to contain, or nil. If no WAL has the base's last entry, that
+// is the member's own WAL, which has lost its end.
+func (b *base) appliedLog(sources []*source) (s *source, last uint64) {
+	if s := b.overlapping(sources); s != nil {
+		return s, b.position.Index
+	}
+	if b.own == nil || b.own.Last().Index >= b.position.Index {
+		return nil, 0
+	}
+	end := b.own.Last()
+	if end.Term != b.position.Term { // a later leader may have replaced the entries that were not committed
+		return b.own, min(end.Index, b.own.Commit)
+	}
+	return b.own, end.Index
+}
+
 // audit returns the evidence that a plan's base has lost writes, or "". It sets the base's doubt if the WAL cannot tell.
 func (r *replay) audit(ctx context.Context, p plan) (objection string, err error) {
 	b := p.base
-	s := b.overlapping(r.sources)
+	s, last := b.appliedLog(r.sources)
 	if s == nil {
 		return "", nil
 	}
-	first, _ := s.Span(b.position.Index)
+	first, _ := s.Span(last)
 	if first == 0 { // the WAL has only a Raft snapshot there
 		return "", nil
 	}
@@ -93,7 +109,7 @@ func (r *replay) audit(ctx context.Context, p plan) (objection string, err error
 	}
 	defer file.Close()
 	from := func(index uint64) chain {
-		return chain{committed: []link{{source: s, first: index, last: b.position.Index}}}
+		return chain{committed: []link{{source: s, first: index, last: last}}}
 	}
 	finding, err := salvage.Audit(ctx, file, logOf(from(first)))
 	if finding.Doubt != "" {
@@ -114,7 +130,7 @@ func (r *replay) audit(ctx context.Context, p plan) (objection string, err error
 		err = nil
 	}
 	if lost := a.revision - b.source.RestorePoint; err == nil && lost > 0 {
-		objection = fmt.Sprintf("it lacks the last %s up to its Raft index %d", english.Plural(int(lost), "revision", ""), b.position.Index)
+		objection = fmt.Sprintf("it lacks at least %s up to its Raft index %d", english.Plural(int(lost), "revision", ""), b.position.Index)
 	}
 	return objection, errors.Join(err, os.Remove(rewound.source.Path))
 }

@@ -193,6 +193,22 @@ func TestDatabaseThatLacksItsLastWrites(t *testing.T) {
 	}
 }
 
+// The database claims to be ahead of a WAL that has lost its end.
+func TestDatabaseThatLacksWritesOfAShorterWAL(t *testing.T) {
+	t.Parallel()
+	applied := aged().large("new", 5)
+	logged := applied.swap("old5", 7, "updated").swap("old6", 8, "updated")
+	whole := logged.swap("old5", 37, "again").request(deleteRequest("new1", ""))
+	result, err := replayed(t, Options{}, claimIndex(t, purged(t, applied, logged), whole.last()))
+	if err != nil || !result.Salvaged || result.Revision != 38 || result.Complete {
+		t.Errorf("got %+v and %v, want revision 38 from the pages and the WAL, and a doubt", result, err)
+	}
+	result, err = replayed(t, Options{}, purged(t, whole, logged))
+	if err != nil || result.Salvaged || result.Revision != 40 {
+		t.Errorf("got %+v and %v for an intact database, want it as it is at revision 40", result, err)
+	}
+}
+
 // A compaction has removed a tombstone, but the write that removed the key's record is lost.
 func TestDeletedKeyDoesNotComeBack(t *testing.T) {
 	t.Parallel()

@@ -14,12 +14,12 @@ type Finding struct {
 	// Doubt says why the WAL does not confirm the database.
 	Doubt string
 	// Rewound is set if only etcd can tell whether the database has lost its last writes. It is the database before them. If etcd applies
-	// the entries from there up to the database's index and reaches a higher revision, the database has lost some.
+	// the log's entries from there on and reaches a higher revision, the database has lost some.
 	Rewound *Base
 }
 
-// Audit checks the tree that bbolt would use against a log that ends with the database's last entry. A request that etcd may have rejected
-// is no objection.
+// Audit checks the tree that bbolt would use against a log of entries that the database has applied. A request that etcd may have rejected
+// is no objection. If the log ends before the database's last entry, any key may have changed since, so only the revision is checked.
 func Audit(ctx context.Context, f *dbpages.File, log Log) (finding Finding, err error) {
 	err = dbpages.Guard(func() error {
 		current := f.Current()
@@ -40,6 +40,12 @@ func (e *evidence) audit(ctx context.Context, current *dbpages.Directory) (Findi
 	d := &draft{tree: current.File.Tree(current.KeyRoot), directory: current, floor: current.Compaction}
 	if !d.takeWholeTree() {
 		return Finding{Objection: "a page of its keys is corrupt"}, nil
+	}
+	if e.history.Last < current.Index {
+		if current.KeyRoot == 0 || len(e.marks) < 2 { // a single mark may be a write that was repeated after the log's end
+			return Finding{}, nil
+		}
+		return Finding{Rewound: e.rewind(d)}, nil
 	}
 	keys := e.readKeys(d)
 	c, err := e.findContradictions(ctx, d, keys, e.history.Last)
