@@ -91,7 +91,7 @@ func (b *base) appliedLog(sources []*source) (s *source, last uint64) {
 	return b.own, end.Index
 }
 
-// audit returns the evidence that a plan's base has lost writes, or "". It sets the base's doubt if the WAL cannot tell.
+// audit returns the evidence that a plan's base contradicts the WAL, or "". It sets the base's doubt if the WAL cannot tell.
 func (r *replay) audit(ctx context.Context, p plan) (objection string, err error) {
 	b := p.base
 	s, last := b.appliedLog(r.sources)

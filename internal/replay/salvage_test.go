@@ -193,6 +193,27 @@ func TestDatabaseThatLacksItsLastWrites(t *testing.T) {
 	}
 }
 
+// The page with the Raft index is older than the records, so etcd would apply the last write twice.
+func TestDatabaseThatIsAheadOfItsIndex(t *testing.T) {
+	t.Parallel()
+	updates := aged().swap("old1", 3, "updated").swap("old2", 4, "updated").swap("old3", 5, "updated")
+	last := &pb.InternalRaftRequest{Txn: &pb.TxnRequest{Success: []*pb.RequestOp{
+		{Request: &pb.RequestOp_RequestPut{RequestPut: putRequest("last", "value").GetPut()}},
+	}}}
+	for name, claimed := range map[string]raftLog{
+		"a new value":           updates,
+		"a repeated value":      updates.request(last),
+		"after failed requests": updates.swap("old4", 0, "rejected").swap("old5", 0, "rejected"),
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			l := claimed.request(last)
+			result, err := replayed(t, Options{}, claimIndex(t, purged(t, l, l), claimed.last()))
+			wantInFull(t, l, result, err)
+		})
+	}
+}
+
 // The database claims to be ahead of a WAL that has lost its end.
 func TestDatabaseThatLacksWritesOfAShorterWAL(t *testing.T) {
 	t.Parallel()

@@ -63,6 +63,9 @@ func (e *evidence) audit(ctx context.Context, current *dbpages.Directory) (Findi
 	if current.KeyRoot == 0 { // records that are stored in the directory are written together with its index
 		return finding, nil
 	}
+	if e.isAheadOfIndex(d) {
+		return Finding{Objection: fmt.Sprintf("it has a write that no entry up to its Raft index %d has made", current.Index)}, nil
+	}
 	if finding.Rewound = e.rewind(d); finding.Rewound != nil {
 		c.last = 0
 	}
@@ -85,6 +88,27 @@ func (d *draft) takeWholeTree() (ok bool) {
 		d.pieces = append(d.pieces, piece{from: s.From, to: s.To, leaf: leafID{file: d.tree.File, page: s.Page}})
 	}
 	return true
+}
+
+// isAheadOfIndex reports whether the entries after the last mark cannot have created the revisions after it. The page with the Raft index
+// is then older than the records, and etcd would apply the last entries twice.
+func (e *evidence) isAheadOfIndex(d *draft) bool {
+	h := e.history
+	revision := max(newestIn(d.tree), d.floor)
+	anchor := e.marks.upTo(revision)
+	// A member that has lost the end of its WAL, or has been forced into a new cluster, reuses indexes in a later term.
+	if len(e.marks) < 2 || anchor.revision < e.loggedSince || h.Term(anchor.index) != h.Term(d.directory.Index) {
+		return false
+	}
+	for r := range d.records() {
+		if r.Main <= anchor.revision || !r.IsPut() || h.keys[string(r.Key)].isInherited {
+			continue
+		}
+		if _, isLogged := h.puts[h.hashPut(r.Key, r.Value, r.Lease)]; !isLogged {
+			return true
+		}
+	}
+	return int64(countBetween(h.keyRequests, anchor.index, d.directory.Index)) < revision-anchor.revision
 }
 
 // rewind returns the database as of its last mark. It returns nil if it has a revision for every later request, or cannot be rewound.
