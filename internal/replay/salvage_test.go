@@ -208,8 +208,14 @@ func TestDatabaseThatIsAheadOfItsIndex(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			l := claimed.request(last)
-			result, err := replayed(t, Options{}, claimIndex(t, purged(t, l, l), claimed.last()))
-			wantInFull(t, l, result, err)
+			dir := claimIndex(t, purged(t, l, l), claimed.last())
+			want, err := replayed(t, Options{}, stopped(t, 1, l, l.last()))
+			check(t, err)
+			// Complete is not checked, because a free page of the fixture may list other members at a higher index than the claimed one.
+			result, err := replayed(t, Options{}, dir)
+			if err != nil || !result.Salvaged || result.Revision != want.Revision {
+				t.Errorf("got %+v and %v, want revision %d from the pages", result, err, want.Revision)
+			}
 		})
 	}
 }

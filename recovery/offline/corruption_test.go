@@ -83,6 +83,9 @@ func TestCheckClassifiesCorruption(t *testing.T) {
 		{"db", recovery.DBCopy, b.DB, nil, func(d corruption) error { return d.database }},
 	} {
 		for _, corruption := range corruptions() {
+			if mode.kind == recovery.DBCopy && corruption.variant == spoil.TrailerBit {
+				continue // a copy has no trailer, so the result depends on whether etcd happens to use the last page
+			}
 			t.Run(mode.name+"/"+corruption.variant, func(t *testing.T) {
 				worker := testWorker(t, "serve")
 				path := corruptCopy(t, mode.good, spoil.Of(corruption.variant))
