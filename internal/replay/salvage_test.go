@@ -40,6 +40,13 @@ func (l raftLog) swap(key string, revision int64, value string) raftLog {
 	}})
 }
 
+// putInTxn puts a key in a transaction without a condition.
+func (l raftLog) putInTxn(key, value string) raftLog {
+	return l.request(&pb.InternalRaftRequest{Txn: &pb.TxnRequest{
+		Success: []*pb.RequestOp{{Request: &pb.RequestOp_RequestPut{RequestPut: putRequest(key, value).GetPut()}}},
+	}})
+}
+
 // aged returns the part of a log that the WAL no longer has. The key oldN is from revision N+2, and revision 31 has been compacted.
 func aged() raftLog { return soleVoter().large("old", 30).compact(31) }
 
@@ -175,10 +182,8 @@ func TestDatabaseThatLacksItsLastWrites(t *testing.T) {
 	t.Parallel()
 	applied := aged().put("same").large("new", 5)
 	for name, claimed := range map[string]raftLog{
-		"a transaction": applied.swap("old5", 7, "updated"),
-		"a repeated value": applied.request(&pb.InternalRaftRequest{Txn: &pb.TxnRequest{Success: []*pb.RequestOp{
-			{Request: &pb.RequestOp_RequestPut{RequestPut: putRequest("same", "value of same").GetPut()}},
-		}}}),
+		"a transaction":    applied.swap("old5", 7, "updated"),
+		"a repeated value": applied.putInTxn("same", "value of same"),
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -197,17 +202,14 @@ func TestDatabaseThatLacksItsLastWrites(t *testing.T) {
 func TestDatabaseThatIsAheadOfItsIndex(t *testing.T) {
 	t.Parallel()
 	updates := aged().swap("old1", 3, "updated").swap("old2", 4, "updated").swap("old3", 5, "updated")
-	last := &pb.InternalRaftRequest{Txn: &pb.TxnRequest{Success: []*pb.RequestOp{
-		{Request: &pb.RequestOp_RequestPut{RequestPut: putRequest("last", "value").GetPut()}},
-	}}}
 	for name, claimed := range map[string]raftLog{
 		"a new value":           updates,
-		"a repeated value":      updates.request(last),
+		"a repeated value":      updates.putInTxn("last", "value"),
 		"after failed requests": updates.swap("old4", 0, "rejected").swap("old5", 0, "rejected"),
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			l := claimed.request(last)
+			l := claimed.putInTxn("last", "value")
 			dir := claimIndex(t, purged(t, l, l), claimed.last())
 			want, err := replayed(t, Options{}, stopped(t, 1, l, l.last()))
 			check(t, err)

@@ -90,14 +90,20 @@ func (d *draft) takeWholeTree() (ok bool) {
 	return true
 }
 
+// lastMark returns the last mark up to a draft's revision, and that revision.
+func (e *evidence) lastMark(d *draft) (last mark, revision int64) {
+	revision = max(newestIn(d.tree), d.floor)
+	return e.marks.upTo(revision), revision
+}
+
 // isAheadOfIndex reports whether the entries after the last mark cannot have created the revisions after it. The page with the Raft index
 // is then older than the records, and etcd would apply the last entries twice.
 func (e *evidence) isAheadOfIndex(d *draft) bool {
 	h := e.history
-	revision := max(newestIn(d.tree), d.floor)
-	anchor := e.marks.upTo(revision)
+	anchor, revision := e.lastMark(d)
+	isConfirmed := len(e.marks) > 1 && anchor.revision >= e.loggedSince // otherwise, a failed request may have repeated an old record
 	// A member that has lost the end of its WAL, or has been forced into a new cluster, reuses indexes in a later term.
-	if len(e.marks) < 2 || anchor.revision < e.loggedSince || h.Term(anchor.index) != h.Term(d.directory.Index) {
+	if !isConfirmed || h.Term(anchor.index) != h.Term(d.directory.Index) {
 		return false
 	}
 	for r := range d.records() {
@@ -113,8 +119,8 @@ func (e *evidence) isAheadOfIndex(d *draft) bool {
 
 // rewind returns the database as of its last mark. It returns nil if it has a revision for every later request, or cannot be rewound.
 func (e *evidence) rewind(d *draft) *Base {
-	revision := max(newestIn(d.tree), d.floor)
-	d.anchor = e.marks.upTo(revision)
+	anchor, revision := e.lastMark(d)
+	d.anchor = anchor
 	if d.anchor.revision < max(d.floor, firstRevision) || !e.history.isSameState(d.anchor.index, d.directory.Index) {
 		return nil
 	}
