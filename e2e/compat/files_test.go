@@ -11,16 +11,20 @@ import (
 
 	. "github.com/onsi/gomega"
 
+	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/backupdir"
+	"github.com/etcd-drill/etcd-drill/internal/benchmark"
 	"github.com/etcd-drill/etcd-drill/internal/diagnose"
 	"github.com/etcd-drill/etcd-drill/internal/hunt"
 	"github.com/etcd-drill/etcd-drill/internal/replay"
+	"github.com/etcd-drill/etcd-drill/internal/report"
 )
 
 // The directories with the files that each release wrote or shipped.
 const (
 	release060 = "testdata/2a7829e9"
 	release070 = "testdata/65e0019c"
+	release080 = "testdata/f6d0a690"
 )
 
 // openBackups extracts and opens a release's backup directory.
@@ -87,6 +91,16 @@ func TestReleasedJSONFieldsRemain(t *testing.T) {
 		expectFieldsRemain[replay.Result](t, filepath.Join(release, "replay.json"))
 	}
 	expectFieldsRemain[diagnose.Diagnosis](t, filepath.Join(release070, "diagnose-files.json"))
+	expectFieldsRemain[report.Benchmark](t, filepath.Join(release080, "bench/bench.json"))
+}
+
+func TestReleasedBenchmarkKeepsItsResult(t *testing.T) {
+	g := NewWithT(t)
+	stored, err := artifacts.Folder(filepath.Join(release080, "bench")).ReadBenchmark()
+	g.Expect(err).NotTo(HaveOccurred())
+	analyzed := benchmark.Analyze(stored)
+	g.Expect(analyzed.Result()).To(Equal(report.Passed))
+	g.Expect(analyzed.Configurations).To(And(HaveLen(3), Equal(stored.Configurations)))
 }
 
 // expectFieldsRemain checks that a released document keeps every value when it is decoded into a T and encoded again.

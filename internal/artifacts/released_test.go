@@ -53,6 +53,15 @@ func TestReleasedRunsKeepTheirVerdicts(t *testing.T) {
 			"app-stale":     report.Failed,
 			"upload-failed": report.NoVerdict,
 		},
+		"f6d0a690": {
+			"passed":          report.Passed,
+			"own":             report.Passed,
+			"scenario":        report.Passed,
+			"scenario-app":    report.Passed,
+			"lost":            report.Failed,
+			"refused":         report.Failed,
+			"scenario-failed": report.Failed,
+		},
 	} {
 		dir := extract(t, release)
 		for run, want := range runs {
