@@ -111,7 +111,7 @@ func (h *lockHolder) keepAlive(ctx context.Context) {
 		h.load.options.Observer.checkLeaseError(h.renewed, h.member, err)
 		switch {
 		case err == nil:
-			h.renewed = renewal{lease: int64(h.lockLease), ttl: time.Duration(resp.TTL) * time.Second, sentAt: sentAt, member: h.member}
+			h.renewed = h.renewed.next(resp.TTL, sentAt, h.member)
 		case errors.Is(err, rpctypes.ErrLeaseNotFound):
 			if err = h.acquire(ctx); err != nil {
 				h.lockLease = clientv3.NoLease // the probe ignores an incomplete lock, so let it expire and acquire a new one
@@ -138,7 +138,7 @@ func (h *lockHolder) acquire(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	h.renewed = lock.granted
+	h.renewed = lock.renewal
 	keys := newLockKeys(fmt.Sprintf("%s%x/", lockKeyRoot, int64(h.lockLease)))
 	puts := []struct {
 		key   string

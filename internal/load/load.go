@@ -50,6 +50,7 @@ type Load struct {
 
 	pace pace
 
+	stopMonitor    func()             // stops the measurement of stalls
 	stopWorkers    context.CancelFunc // prevents new requests
 	cancelRequests context.CancelFunc // cancels in-flight requests
 	drained        chan struct{}      // closed when all workers have returned
@@ -73,6 +74,7 @@ func Start(ctx context.Context, options Options) (*Load, error) {
 		options:        options,
 		recorder:       options.Recorder,
 		filled:         make(chan struct{}),
+		stopMonitor:    options.Observer.stalls.start(ctx),
 		stopWorkers:    stopWorkers,
 		cancelRequests: cancelRequests,
 		drained:        make(chan struct{}),
@@ -186,6 +188,7 @@ func (l *Load) Stop(ctx context.Context) (Tally, error) {
 		if l.readers != nil {
 			l.readers.wg.Wait()
 		}
+		l.stopMonitor()
 	})
 	return l.Tally(), l.stopErr
 }

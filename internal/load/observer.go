@@ -16,6 +16,8 @@ const maxPerKind = 5
 // Observer collects the failures that clients can recognize without the ledger. The zero value is ready to use. Its methods are safe for
 // concurrent use.
 type Observer struct {
+	stalls stallMonitor // runs as long as the workload
+
 	mu             sync.Mutex
 	seen           verify.Observations
 	rejected       map[string]int64 // by member, the invalid requests that were rejected as they should be

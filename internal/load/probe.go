@@ -135,17 +135,19 @@ func (p *prober) put(ctx context.Context, key, value string, lease clientv3.Leas
 
 // grantedLease is a lease that a prober has granted.
 type grantedLease struct {
-	id             clientv3.LeaseID
-	ttl            time.Duration
-	earliestExpiry time.Time
-	granted        renewal
+	id      clientv3.LeaseID
+	renewal // the grant, until the lease is renewed
 }
+
+// earliestExpiry returns the time until which the lease must exist.
+func (l grantedLease) earliestExpiry() time.Time { return l.sentAt.Add(l.ttl) }
 
 // grant grants a lease with the given ID and a TTL in seconds.
 func (p *prober) grant(ctx context.Context, id clientv3.LeaseID, ttl int64) (grantedLease, error) {
 	sentAt := time.Now()
 	result, err := p.write(ctx, operation{kind: ledger.OpGrant, lease: int64(id), ttl: ttl})
-	return grantedLease{id: id, ttl: result.ttl, earliestExpiry: sentAt.Add(result.ttl), granted: p.grants[int64(id)]}, err
+	granted := renewal{lease: int64(id), ttl: result.ttl, grantedAt: sentAt, sentAt: sentAt, member: p.member}
+	return grantedLease{id: id, renewal: granted}, err
 }
 
 func (p *prober) revoke(ctx context.Context, id clientv3.LeaseID) error {

@@ -72,7 +72,7 @@ func probeLeasesOnce(ctx context.Context, p *prober, expiringID, renewedID clien
 	}
 	for _, put := range puts {
 		_, err := p.put(ctx, put.key, "x", put.lease.id)
-		if errors.Is(err, rpctypes.ErrLeaseNotFound) && time.Now().After(put.lease.earliestExpiry) {
+		if errors.Is(err, rpctypes.ErrLeaseNotFound) && time.Now().After(put.lease.earliestExpiry()) {
 			return errors.Join(errTooSlow, err)
 		}
 		if err != nil {
@@ -104,12 +104,13 @@ func checkRenewedKeySurvived(ctx context.Context, p *prober, renewed grantedLeas
 	if err != nil || exists {
 		return err
 	}
-	remaining := time.Until(renewed.earliestExpiry)
-	if remaining < 0 {
+	lost := p.load.options.Observer.stalls.lostLease(renewed.renewal, p.member)
+	if !lost.Early() {
 		return errTooSlow
 	}
 	p.report(verify.LeaseEarly, revision, "deleted key %s because lease %x expired %s too early, although the lease was kept alive",
-		p.key(renewedKey), renewed.id, remaining.Round(time.Millisecond))
+		p.key(renewedKey), renewed.id, (lost.TTL - lost.Age).Round(time.Millisecond))
+	p.violations[len(p.violations)-1].Lease = &lost
 	return nil
 }
 
@@ -122,13 +123,13 @@ func waitForExpiry(ctx context.Context, p *prober, expiring grantedLease, renewe
 		defer cancel()
 		sentAt := time.Now()
 		if resp, err := p.client.KeepAliveOnce(ctx, renewed.id); err == nil {
-			renewed.earliestExpiry = sentAt.Add(time.Duration(resp.TTL) * time.Second)
+			renewed.renewal = renewed.next(resp.TTL, sentAt, p.member)
 		}
 	})
 	if err != nil || revision == 0 {
 		return false, err
 	}
-	if remaining := time.Until(expiring.earliestExpiry); remaining > 0 {
+	if remaining := time.Until(expiring.earliestExpiry()); remaining > 0 {
 		p.report(verify.LeaseEarly, revision, "deleted key %s because lease %x expired %s too early",
 			key, expiring.id, remaining.Round(time.Millisecond))
 	}

@@ -12,10 +12,19 @@ import (
 
 // renewal is the last acknowledged grant or renewal of a lease.
 type renewal struct {
-	lease  int64 // 0 if none was acknowledged
-	ttl    time.Duration
-	sentAt time.Time
-	member string // the member that acknowledged it
+	lease     int64 // 0 if none was acknowledged
+	ttl       time.Duration
+	grantedAt time.Time // when the grant was sent
+	sentAt    time.Time
+	member    string // the member that acknowledged it
+}
+
+// next returns the same lease's next renewal, with the TTL in seconds.
+func (r renewal) next(ttl int64, sentAt time.Time, member string) renewal {
+	r.ttl = time.Duration(ttl) * time.Second
+	r.sentAt = sentAt
+	r.member = member
+	return r
 }
 
 // grants holds one client's acknowledged grants by lease ID, until the client tries to revoke the lease.
@@ -26,7 +35,7 @@ type grants map[int64]renewal
 func (o *Observer) checkWrite(granted grants, op operation, member string, sentAt time.Time, err error) {
 	switch {
 	case op.kind == ledger.OpGrant && err == nil:
-		granted[op.lease] = renewal{lease: op.lease, ttl: time.Duration(op.ttl) * time.Second, sentAt: sentAt, member: member}
+		granted[op.lease] = renewal{lease: op.lease, grantedAt: sentAt}.next(op.ttl, sentAt, member)
 	case op.kind == ledger.OpRevoke:
 		o.checkLeaseError(granted[op.lease], member, err)
 		delete(granted, op.lease)
@@ -47,20 +56,16 @@ func (o *Observer) checkLeaseError(last renewal, member string, err error) {
 	if last.lease == 0 || !isOneOf(err, rpctypes.ErrLeaseNotFound) {
 		return
 	}
-	lost := verify.LostLease{
-		ID:        last.lease,
-		TTL:       last.ttl,
-		RenewedBy: last.member,
-		Member:    member,
-		SeenAt:    time.Now().UTC(),
-		Age:       time.Since(last.sentAt),
-	}
+	lost := o.stalls.lostLease(last, member)
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	// Leases that expired on time must not crowd out the others.
+	// Leases that expired on time or after a stall must not crowd out those that fail the run.
 	limit := maxPerKind
 	if lost.Early() {
-		limit *= 2
+		limit += maxPerKind
+		if !lost.ExplainedByStall() {
+			limit += maxPerKind
+		}
 	}
 	if len(o.seen.LostLeases) < limit && !slices.ContainsFunc(o.seen.LostLeases, func(l verify.LostLease) bool { return l.ID == lost.ID }) {
 		o.seen.LostLeases = append(o.seen.LostLeases, lost)

@@ -122,7 +122,7 @@ func (s *Single) Expire(ctx context.Context, m Member) error {
 	if err != nil {
 		return err
 	}
-	if err := s.put(ctx, m, singleLeasedKey, lease.id); err != nil && time.Now().Before(lease.earliestExpiry) {
+	if err := s.put(ctx, m, singleLeasedKey, lease.id); err != nil && time.Now().Before(lease.earliestExpiry()) {
 		return err
 	} else if err != nil { // the lease may have expired without a key
 		return context.Cause(ctx)

@@ -27,6 +27,9 @@ type LostLease struct {
 	SeenAt time.Time `json:"seenAt"`
 	// Age is the time from sending the last acknowledged renewal until SeenAt, measured with the monotonic clock.
 	Age time.Duration `json:"ageNanoseconds"`
+	// GrantedAt is when the grant was sent. Stall is the stall of the machine that preceded the loss, or zero.
+	GrantedAt time.Time    `json:"grantedAt,omitzero"`
+	Stall     MachineStall `json:"stall,omitzero"`
 }
 
 // Early reports whether the lease was lost before its TTL had elapsed.
@@ -39,13 +42,13 @@ func (l LostLease) Early() bool { return l.Age < l.TTL }
 // Failed reports whether the observations fail the run.
 func (o Observations) Failed() bool {
 	findings, _ := o.judge()
-	return len(findings) > 0
+	return slices.ContainsFunc(findings, func(f Finding) bool { return f.Outcome == Damaged })
 }
 
 // judge returns the findings and the hazards that follow from the observations.
 func (o Observations) judge() (findings, hazards []Finding) {
 	for _, v := range o.Violations {
-		findings = append(findings, Finding{Kind: v.Kind, Outcome: Damaged, Member: v.Member, Revision: v.Revision, Text: v.Text})
+		findings = append(findings, v.finding())
 	}
 	for _, l := range o.LostLeases {
 		if !l.Early() {
@@ -60,15 +63,51 @@ func (o Observations) judge() (findings, hazards []Finding) {
 			hazards = append(hazards, Finding{Kind: Hazard, Outcome: Intact, Member: l.Member, Text: text})
 			continue
 		}
-		findings = append(findings, Finding{Kind: LeaseEarly, Outcome: Damaged, Member: l.Member, Text: text})
+		findings = append(findings, l.allowForStall(Finding{Kind: LeaseEarly, Outcome: Damaged, Member: l.Member, Text: text}))
 	}
 	return findings, hazards
 }
 
-// apply returns the verdict with the observations' findings in front of its own. Any such finding fails the clients claim.
+// apply returns the verdict with the observations' findings and hazards.
 func (o Observations) apply(v Verdict) Verdict {
 	findings, hazards := o.judge()
 	v.Hazards = slices.Concat(v.Hazards, hazards)
+	var failures []Finding
+	for _, f := range findings {
+		if f.Outcome == Damaged {
+			failures = append(failures, f)
+		} else {
+			v = v.withClientsUndecided(f)
+		}
+	}
+	return v.withClientsFailed(failures)
+}
+
+// withClientsUndecided returns the verdict with an inconclusive finding, after which the clients claim has not passed. The finding comes
+// last, because the first one explains the outcome.
+func (v Verdict) withClientsUndecided(f Finding) Verdict {
+	if v.Outcome != Damaged {
+		v.Outcome = Inconclusive
+	}
+	v.Findings = append(slices.Clip(v.Findings), f)
+	v.FindingCount++
+	v.Claims = slices.Clone(v.Claims)
+	for i, c := range v.Claims {
+		if c.Name == claimClients && c.State == Proved {
+			v.Claims[i] = skippedClaim(claimClients, f.Text)
+		}
+	}
+	v.Checks = slices.Clone(v.Checks)
+	for i, r := range v.Checks {
+		if r.Check == CheckClients && r.State == Passed {
+			v.Checks[i] = Result{Check: r.Check, Subject: r.Subject, Count: r.Count, Reason: f.Text}
+		}
+	}
+	return v
+}
+
+// withClientsFailed returns the verdict with the findings in front of its own. Any such finding fails the clients claim.
+func (v Verdict) withClientsFailed(findings []Finding) Verdict {
 	if len(findings) == 0 {
 		return v
 	}
