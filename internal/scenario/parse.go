@@ -1,12 +1,8 @@
 package scenario
 
 import (
-	"errors"
 	"fmt"
-	"io"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"unicode"
 
@@ -46,52 +42,6 @@ func Parse(text string) (Scenario, error) {
 	return s, err
 }
 
-// syntaxError matches the errors of the YAML parser.
-var syntaxError = regexp.MustCompile(`^yaml: (?:line (\d+): )?(.*)`)
-
-// decode returns the only YAML document in the text.
-func decode(text string) (*yaml.Node, error) {
-	if len(text) > MaxBytes {
-		return nil, &Error{Text: fmt.Sprintf("the file is larger than %d KiB, which is the limit for a scenario", MaxBytes>>10)}
-	}
-	var root *yaml.Node
-	for decoder := yaml.NewDecoder(strings.NewReader(text)); ; {
-		var document yaml.Node
-		switch err := decoder.Decode(&document); {
-		case errors.Is(err, io.EOF) && root == nil:
-			return nil, &Error{Text: "the file is empty. A scenario needs at least one step"}
-		case errors.Is(err, io.EOF):
-			return root, nil
-		case err != nil:
-			return nil, explainSyntax(text, err)
-		case isNull(document.Content[0]):
-		case root != nil:
-			return nil, errorAt(&document, "a second YAML document starts here. Put each scenario in a file of its own")
-		default:
-			root = document.Content[0]
-		}
-	}
-}
-
-// explainSyntax returns the mistake for an error of the YAML parser. It first looks for what is left over from copying a web page.
-func explainSyntax(text string, err error) error {
-	for i, line := range strings.Split(text, "\n") {
-		switch {
-		case strings.HasPrefix(line, "```"):
-			return &Error{Line: i + 1, Text: "invalid YAML: this line is a Markdown fence. Remove it"}
-		case strings.Contains(line, "\u00a0"):
-			return &Error{Line: i + 1, Text: "invalid YAML: this line has a no-break space. Replace it with an ordinary space"}
-		}
-	}
-	match := syntaxError.FindStringSubmatch(err.Error())
-	if match == nil {
-		return &Error{Text: "invalid YAML: " + err.Error()}
-	}
-	line, _ := strconv.Atoi(match[1]) // the parser omits line 1, and has no line for a wrong encoding
-	remedy := "Save the file as UTF-8, indent with spaces, and quote text that contains a colon"
-	return &Error{Line: line, Text: fmt.Sprintf("invalid YAML: %s. %s", match[2], remedy)}
-}
-
 func errorAt(node *yaml.Node, format string, args ...any) error {
 	return &Error{Line: node.Line, Text: fmt.Sprintf(format, args...)}
 }
@@ -113,8 +63,10 @@ func fieldsOf(mapping *yaml.Node, noun string, valid []string) (map[string]*yaml
 	fields := map[string]*yaml.Node{}
 	for pair := range slices.Chunk(mapping.Content, 2) {
 		key := pair[0]
-		switch {
-		case !slices.Contains(valid, key.Value):
+		switch isValid := slices.Contains(valid, key.Value); {
+		case !isValid && noun == "key" && slices.Contains(keywords(), key.Value):
+			return nil, errorAt(key, "%s is a step. List it under steps, and start its line with a dash", key.Value)
+		case !isValid:
 			return nil, errorAt(key, "unknown %s %q. %s", noun, key.Value, suggest(key.Value, valid))
 		case fields[key.Value] != nil:
 			return nil, errorAt(key, "%s is specified twice", key.Value)
@@ -153,19 +105,6 @@ func words(node *yaml.Node, what string) (items []string, err error) {
 		}
 	}
 	return items, nil
-}
-
-// number returns a whole number from 1 to limit.
-func number(node *yaml.Node, what string, limit int64) (int64, error) {
-	text, err := scalar(node, what)
-	if err != nil {
-		return 0, err
-	}
-	n, err := strconv.ParseInt(text, 10, 64)
-	if err != nil || n < 1 || n > limit {
-		return 0, errorAt(node, "invalid %s %q: must be a whole number from 1 to %d", what, text, limit)
-	}
-	return n, nil
 }
 
 // maxTitleBytes limits a scenario's name.
@@ -216,45 +155,19 @@ func parseZones(node *yaml.Node) (zones []Zone, err error) {
 	return zones, nil
 }
 
-// etcdValuePattern matches the value of an etcd flag: a number, a duration or a Boolean.
-const etcdValuePattern = `(?:[0-9]+(?:ms|s|m)?|true|false)`
-
-// etcdSetting matches a value of etcd-flag, and captures the flag's name.
-var etcdSetting = regexp.MustCompile(`^(?:--)?([a-z-]+)=` + etcdValuePattern + `$`)
-
 // parseSetting returns the values for one flag. The flag itself validates most of them.
-func parseSetting(flag string, node *yaml.Node) (settings []Setting, err error) {
+func parseSetting(flag string, node *yaml.Node) ([]Setting, error) {
 	if node == nil {
 		return nil, nil
 	}
-	values := make([]string, 1)
+	value, err := scalar(node, flag)
 	switch flag {
 	case "etcd-flag":
-		values, err = words(node, flag)
+		return parseEtcdFlags(node)
 	case "members":
 		_, err = number(node, flag, harness.MaxMembers)
-		values[0] = node.Value
 	case "keys", "workers":
 		_, err = number(node, flag, maxWrites)
-		values[0] = node.Value
-	default:
-		values[0], err = scalar(node, flag)
 	}
-	if err != nil {
-		return nil, err
-	}
-	for _, value := range values {
-		if flag == "etcd-flag" && !IsAllowedEtcdFlag(value) {
-			return nil, errorAt(node, "a scenario cannot set the etcd flag %q. Specify NAME=VALUE for one of %s, or use --etcd-flag",
-				value, strings.Join(etcdFlags(), ", "))
-		}
-		settings = append(settings, Setting{Line: node.Line, Flag: flag, Value: value})
-	}
-	return settings, nil
-}
-
-// IsAllowedEtcdFlag reports whether a file may contain the value of etcd-flag.
-func IsAllowedEtcdFlag(setting string) bool {
-	match := etcdSetting.FindStringSubmatch(setting)
-	return match != nil && slices.Contains(etcdFlags(), match[1])
+	return []Setting{{Line: node.Line, Flag: flag, Value: inDecimal(value)}}, err
 }

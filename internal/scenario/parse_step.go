@@ -235,7 +235,12 @@ func (p stepParser) target(node *yaml.Node, what string) (Target, error) {
 		return nil, err
 	}
 	valid := slices.Concat(targetWords(), p.zones)
-	for _, word := range target {
+	for i, word := range target {
+		if slices.Contains(valid, word) && !isAmount(word) { // a zone can have a name such as 1e3
+			continue
+		}
+		word = inDecimal(word)
+		target[i] = word
 		n, notNumber := strconv.Atoi(word)
 		switch {
 		case isAmount(word) && len(target) > 1:

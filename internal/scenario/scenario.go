@@ -146,14 +146,6 @@ func settingFlags() []string {
 	}
 }
 
-// etcdFlags returns the flags of etcd that a file may set. Others could make a member write to any path or contact any address.
-func etcdFlags() []string {
-	return []string{
-		"backend-batch-limit", "compaction-batch-limit", "election-timeout", "heartbeat-interval", "pre-vote", "snapshot-catchup-entries",
-		"snapshot-count", "strict-reconfig-check", "watch-progress-notify-interval",
-	}
-}
-
 // IsSetting reports whether a file may set the flag.
 func IsSetting(flag string) bool { return slices.Contains(settingFlags(), flag) }
 

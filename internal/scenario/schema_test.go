@@ -46,8 +46,23 @@ func closed(properties object, required string) object {
 	return object{"type": "object", "properties": properties, "required": []string{required}, "additionalProperties": false}
 }
 
+func etcdFlagPatterns() (patterns []string) {
+	values := map[valueType]string{
+		countValue:        "[0-9_]+",
+		limitValue:        "[0-9_]+",
+		millisecondsValue: "[0-9_]+",
+		durationValue:     "(0|([0-9.]+(ms|s|m|h))+)",
+		booleanValue:      "(true|false|0|1)",
+	}
+	for name, kind := range etcdFlagTypes() {
+		patterns = append(patterns, name+"="+values[kind])
+	}
+	slices.Sort(patterns)
+	return patterns
+}
+
 func schema() object {
-	etcdFlag := matching("(--)?(" + strings.Join(etcdFlags(), "|") + ")=" + etcdValuePattern)
+	etcdFlag := matching("(--)?(" + strings.Join(etcdFlagPatterns(), "|") + ")")
 	properties := object{
 		"name":  object{"type": "string", "maxLength": maxTitleBytes},
 		"zones": object{"type": "object", "additionalProperties": anyOf(listOf(matching(memberPattern)), object{"type": "string"})},

@@ -13,6 +13,9 @@ func suggest(given string, valid []string) string {
 	best := ""
 	fewest := min(maxTypos, len(given)/2) + 1
 	for _, word := range valid {
+		if len(given) > len(word)+maxTypos { // the comparison of a long value with every zone would take seconds
+			continue
+		}
 		if typos := editDistance(given, strings.ToLower(word)); typos < fewest {
 			best = word
 			fewest = typos

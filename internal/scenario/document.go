@@ -1,0 +1,92 @@
+package scenario
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
+)
+
+// decode returns the only YAML document in the text.
+func decode(text string) (*yaml.Node, error) {
+	if len(text) > MaxBytes {
+		return nil, &Error{Text: fmt.Sprintf("the file is larger than %d KiB, which is the limit for a scenario", MaxBytes>>10)}
+	}
+	documents, err := documentsOf(text)
+	switch {
+	case err != nil:
+		return nil, explainSyntax(linesOf(text))
+	case len(documents) == 0:
+		return nil, &Error{Text: "the file is empty. A scenario needs at least one step"}
+	case len(documents) > 1:
+		return nil, errorAt(documents[1], "a second YAML document starts here. Put each scenario in a file of its own")
+	}
+	root := documents[0].Content[0]
+	expanded := expansion{sizes: map[*yaml.Node]int{}}
+	return root, expanded.add(root)
+}
+
+// documentsOf returns the documents that are not empty.
+func documentsOf(text string) (documents []*yaml.Node, _ error) {
+	for decoder := yaml.NewDecoder(strings.NewReader(text)); ; {
+		var document yaml.Node
+		switch err := decoder.Decode(&document); {
+		case errors.Is(err, io.EOF):
+			return documents, nil
+		case err != nil:
+			return nil, err
+		case !isNull(document.Content[0]):
+			documents = append(documents, &document)
+		}
+	}
+}
+
+// ToUTF8 removes a byte order mark, and converts UTF-16 text that starts with one. It leaves other text unchanged.
+func ToUTF8(text string) string {
+	if converted, _, err := transform.String(unicode.BOMOverride(transform.Nop), text); err == nil {
+		return converted
+	}
+	return text
+}
+
+// linesOf returns the lines of a file without their endings.
+func linesOf(text string) []string {
+	return strings.Split(strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(ToUTF8(text)), "\n")
+}
+
+// maxExpandedBytes limits the size of a document in which each alias is replaced by its value. A file without aliases cannot reach it.
+const maxExpandedBytes = 2 * MaxBytes
+
+// expansion measures a document with its aliases replaced, without replacing them.
+type expansion struct {
+	total int
+	sizes map[*yaml.Node]int // of the nodes that have been added completely
+}
+
+// add counts a node and its content. It returns an error as soon as the total exceeds the limit.
+func (e *expansion) add(node *yaml.Node) error {
+	before := e.total
+	if node.Kind == yaml.AliasNode {
+		size, isComplete := e.sizes[node.Alias]
+		if !isComplete {
+			return errorAt(node, "*%s is part of its own value. Use aliases only after the value that they repeat", node.Value)
+		}
+		e.total += size
+	} else {
+		e.total += len(node.Value) + 1
+	}
+	if e.total > maxExpandedBytes {
+		return errorAt(node, "the aliases expand the file to more than %d KiB. Use fewer aliases, or shorter values", maxExpandedBytes>>10)
+	}
+	for _, child := range node.Content {
+		if err := e.add(child); err != nil {
+			return err
+		}
+	}
+	e.sizes[node] = e.total - before
+	return nil
+}

@@ -1,0 +1,157 @@
+package scenario
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"sort"
+	"strings"
+	"unicode/utf8"
+
+	"go.yaml.in/yaml/v3"
+)
+
+// The YAML parser reports the line on which the enclosing list or mapping starts, or no line at all. The functions in this file find the
+// line of the mistake by parsing parts of the file.
+
+// unclosedQuote is the parser's description of a file that ends within quotes.
+const unclosedQuote = "found unexpected end of stream"
+
+// maxQuotedRunes limits the part of a line that an error quotes.
+const maxQuotedRunes = 100
+
+var (
+	errorPrefix  = regexp.MustCompile(`^yaml: (line \d+: )?`)
+	tabIndent    = regexp.MustCompile(`^[ -]*\t`)
+	secondColon  = regexp.MustCompile(`: .*:( |$)`)
+	emptyLine    = regexp.MustCompile(`^\s*(#|$)`)
+	specialStart = regexp.MustCompile("[:-] +[@`%*&!|>]")
+)
+
+// explainSyntax returns the first mistake in a file that is not valid YAML.
+func explainSyntax(lines []string) error {
+	i, problem := firstProblem(lines)
+	if i == len(lines) { // the conversion to lines has repaired the file
+		return &Error{Text: "invalid YAML: the file's encoding is corrupt. Save the file as UTF-8"}
+	}
+	if strayCharacter(lines[i]) == "" {
+		i, problem = earlierCause(lines, i, problem)
+	}
+	explanation := strayCharacter(lines[i])
+	if explanation == "" {
+		explanation = explainProblem(lines[i], problem)
+	}
+	return &Error{Line: i + 1, Text: fmt.Sprintf("invalid YAML in %.*q: %s", maxQuotedRunes, lines[i], explanation)}
+}
+
+// parseLines returns the root of the first document, if any. The line in an error is the same however many lines follow, because the
+// empty first line keeps the parser from treating line 1 as unknown.
+func parseLines(lines []string) (*yaml.Node, error) {
+	documents, err := documentsOf("\n" + strings.Join(lines, "\n") + "\n")
+	if len(documents) == 0 {
+		return nil, err
+	}
+	return documents[0].Content[0], nil
+}
+
+// firstProblem returns the parser's problem, and the index of the first line after which the parser has that problem. The index is
+// len(lines) if there is none.
+func firstProblem(lines []string) (int, string) {
+	_, whole := parseLines(lines)
+	if whole == nil {
+		return len(lines), ""
+	}
+	i := sort.Search(len(lines), func(i int) bool {
+		_, err := parseLines(lines[:i+1])
+		return err != nil && err.Error() == whole.Error()
+	})
+	return i, errorPrefix.ReplaceAllString(whole.Error(), "")
+}
+
+// earlierCause returns the mistake that is valid YAML by itself, but makes line i invalid. If there is none, it returns i and problem.
+func earlierCause(lines []string, i int, problem string) (int, string) {
+	const misleads = "the following lines do not fit this one"
+	before, err := parseLines(lines[:i])
+	if err != nil {
+		if opening, earlier := firstProblem(lines[:i]); earlier == unclosedQuote {
+			return opening, earlier
+		}
+		return i, problem
+	}
+	if node := misshapen(before); node != nil && node.Line-2 < i {
+		return node.Line - 2, misleads // parseLines adds a line, and lines count from 1
+	}
+	isValidWithout := func(i int) bool {
+		root, _ := parseLines(slices.Concat(lines[:i], lines[i+1:]))
+		steps := stepsOf(root)
+		return steps != nil && steps.Kind == yaml.SequenceNode
+	}
+	previous := i - 1
+	for previous >= 0 && emptyLine.MatchString(lines[previous]) {
+		previous--
+	}
+	if previous >= 0 && !isValidWithout(i) && isValidWithout(previous) {
+		return previous, misleads
+	}
+	return i, problem
+}
+
+// misshapen returns the root if it is a single value, or the value of steps if it is not a list. Otherwise, it returns nil.
+func misshapen(root *yaml.Node) *yaml.Node {
+	if root == nil || root.Kind == yaml.ScalarNode {
+		return root
+	}
+	if steps := stepsOf(root); steps != nil && steps.Kind != yaml.SequenceNode && !isNull(steps) {
+		return steps
+	}
+	return nil
+}
+
+// stepsOf returns the value of the key steps, or nil if there is none.
+func stepsOf(root *yaml.Node) *yaml.Node {
+	if root == nil || root.Kind != yaml.MappingNode {
+		return nil
+	}
+	for pair := range slices.Chunk(root.Content, 2) {
+		if pair[0].Value == "steps" {
+			return pair[1]
+		}
+	}
+	return nil
+}
+
+// strayCharacter explains what an editor or a web page has left in an invalid line. It returns "" if there is nothing.
+func strayCharacter(line string) string {
+	switch {
+	case !utf8.ValidString(line) || strings.Contains(line, "\x00"):
+		return "this line is not UTF-8 text. Save the file as UTF-8"
+	case tabIndent.MatchString(line):
+		return "this line has a tab. Replace it, and indent with spaces"
+	case strings.HasPrefix(line, "```"):
+		return "this line is a Markdown fence. Remove it"
+	case strings.Contains(line, "\u00a0"):
+		return "this line has a no-break space. Replace it with an ordinary space"
+	}
+	return ""
+}
+
+// explainProblem adds the remedy to the parser's problem with a line.
+func explainProblem(line, problem string) string {
+	isInBrackets := strings.HasPrefix(problem, "did not find expected ','") || problem == "did not find expected node content"
+	switch {
+	case problem == unclosedQuote:
+		return "the quote is not closed. Add the closing quote"
+	case isInBrackets:
+		return problem + ". Close each bracket and brace, and separate their items with commas"
+	case strings.HasPrefix(problem, "unknown anchor"):
+		return problem + ". Define the anchor first, or quote text that starts with *"
+	case strings.HasPrefix(problem, "control characters"):
+		return problem + ". Remove them"
+	case strings.Contains(problem, "escape") || strings.Contains(problem, "hexdecimal"):
+		return problem + ". Use single quotes for text that contains a backslash"
+	case secondColon.MatchString(line) && !strings.Contains(line, "{") || specialStart.MatchString(line):
+		return problem + ". Quote text that contains a colon or starts with a symbol, and put a step's options in braces"
+	}
+	return problem + ". Start each step with a dash and a space, follow each key with a colon and a space, " +
+		"and indent lines of the same level by the same number of spaces"
+}
