@@ -12,6 +12,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/etcd-drill/etcd-drill/drill"
+	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/sys/wrap"
 )
 
@@ -150,7 +151,7 @@ func (c *console) show() {
 	}
 	line = strings.Map(printableRune, line)
 	if c.terminal {
-		fmt.Fprintf(c.out, "%s%s", eraseLine, c.truncate(line))
+		fmt.Fprintf(report.InertWriter{Out: c.out}, "%s%s", eraseLine, c.truncate(line))
 		return
 	}
 	fmt.Fprintln(wrapped(c.out), line)

@@ -6,14 +6,15 @@ import (
 
 	"golang.org/x/term"
 
+	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 	"github.com/etcd-drill/etcd-drill/internal/sys/wrap"
 )
 
-// wrapped returns a writer for messages and results. If out is a terminal, it wraps lines to the terminal's width. Scripts, JSON and other
-// output that is meant for a machine must be written to out directly.
+// wrapped returns a writer for messages and results. It escapes GitHub workflow commands and, if out is a terminal, wraps lines to the
+// terminal's width. Scripts, JSON and other output that is meant for a machine must be written to out directly.
 func wrapped(out *os.File) wrap.Writer {
-	return wrap.Writer{Out: out, Width: terminalWidth(out), Keep: pathsWithSpaces(os.Args)}
+	return wrap.Writer{Out: report.InertWriter{Out: out}, Width: terminalWidth(out), Keep: pathsWithSpaces(os.Args)}
 }
 
 // terminalWidth returns the number of columns of a terminal. It returns 0 for any other file, and for a terminal of unknown size.

@@ -13,7 +13,7 @@ import (
 
 // WriteJSON writes a result as one indented JSON document.
 func WriteJSON(w io.Writer, value any) error {
-	encoder := json.NewEncoder(w)
+	encoder := json.NewEncoder(InertWriter{Out: w})
 	encoder.SetEscapeHTML(false)
 	encoder.SetIndent("", "  ")
 	if err := encoder.Encode(value); err != nil {
