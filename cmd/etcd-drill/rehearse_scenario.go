@@ -16,6 +16,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/scenario"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
+	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
 // runScenarios implements --scenario. It validates all files before it runs the first.
@@ -126,7 +127,7 @@ func (r *rehearseCommand) readScenario(file string, flags *pflag.FlagSet) (drill
 			return drill.Spec{}, drill.Goals{}, spec.InScenarioFile(r.spec, &scenario.Error{Line: setting.Line, Text: err.Error()})
 		}
 	}
-	r.spec.Scenario = text
+	r.spec.Scenario = scenario.ToUTF8(text)
 	return r.spec, r.goals, r.spec.Check()
 }
 
@@ -182,6 +183,8 @@ func readAtMost(path string, limit int64) (string, error) {
 type scenarioPreview struct {
 	Spec  drill.Spec `json:"spec"`
 	Steps []string   `json:"steps"`
+	// Warnings are the reasons why the scenario cannot pass.
+	Warnings []string `json:"warnings,omitempty"`
 }
 
 // previewScenarios prints the scenarios as they were understood, with the settings that would apply. It omits a random seed.
@@ -197,14 +200,41 @@ func (r *rehearseCommand) previewScenarios(specs []drill.Spec, seedGiven bool) e
 			return setting.Flag == "seed" && !seedGiven && s.Seed == r.spec.Seed
 		})
 		documents = append(documents, parsed.String())
-		preview := scenarioPreview{Spec: s}
+		preview := scenarioPreview{Spec: s, Warnings: r.scenarioWarnings(s, parsed)}
 		for _, step := range parsed.Steps {
 			preview.Steps = append(preview.Steps, step.String())
 		}
 		previews = append(previews, preview)
 	}
+	defer printScenarioWarnings(previews) // a long file would scroll them away
 	if r.json() {
 		return report.WriteJSON(os.Stdout, previews)
 	}
-	return report.WriteLines(os.Stdout, strings.Split(strings.TrimSpace(strings.Join(documents, "---\n")), "\n"))
+	lines := strings.Split(strings.TrimSpace(strings.Join(documents, "---\n")), "\n")
+	return report.WriteLines(report.InertWriter{Out: os.Stdout}, lines) // YAML, which must not be wrapped
+}
+
+// scenarioWarnings returns the reasons why a scenario cannot pass, each with its file and line.
+func (r *rehearseCommand) scenarioWarnings(s drill.Spec, parsed scenario.Scenario) (warnings []string) {
+	goals := r.goalsFor(s)
+	run := scenario.Run{
+		Members:        s.Members,
+		HasApplication: s.App != nil,
+		Timeout:        r.timeout,
+		RTO:            goals.RTO,
+		RPO:            goals.RPO,
+		MaxLost:        goals.MaxLost,
+	}
+	for _, warning := range parsed.Warnings(run) {
+		warnings = append(warnings, spec.InScenarioFile(s, warning).Error())
+	}
+	return warnings
+}
+
+func printScenarioWarnings(previews []scenarioPreview) {
+	for _, preview := range previews {
+		for _, warning := range preview.Warnings {
+			fmt.Fprintln(wrapped(os.Stderr), "Warning:", shell.Escape(warning))
+		}
+	}
 }

@@ -1,0 +1,131 @@
+package scenario
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/etcd-drill/etcd-drill/recovery"
+)
+
+// Run describes how a scenario is run, as far as that decides whether it can pass.
+type Run struct {
+	Members int
+	// HasApplication is set if an application replaces the workload, whose writes are then unknown.
+	HasApplication bool
+	Timeout        time.Duration
+	// The targets are nil if they are not set.
+	RTO     *time.Duration
+	RPO     *time.Duration
+	MaxLost *int64
+}
+
+// Warnings returns the reasons why a scenario that Check accepts cannot pass even with a correct etcd, whichever members its targets
+// select. They are in the order of their lines.
+func (s Scenario) Warnings(run Run) []*Error {
+	var certain []warning
+	isFirst := true
+	for attempt := range uint64(attempts) {
+		found, isPossible := s.predict(run, rand.New(rand.NewPCG(attempt, 0)))
+		switch {
+		case !isPossible:
+			continue
+		case isFirst:
+			certain = found
+			isFirst = false
+		default:
+			certain = slices.DeleteFunc(certain, func(w warning) bool { return !slices.ContainsFunc(found, w.isLike) })
+		}
+		if len(certain) == 0 {
+			break
+		}
+	}
+	var warnings []*Error
+	for _, w := range certain {
+		warnings = append(warnings, &Error{Line: w.line, Text: w.text})
+	}
+	slices.SortStableFunc(warnings, func(a, b *Error) int { return a.Line - b.Line })
+	return warnings
+}
+
+// warning is a reason why one simulation cannot pass. Its text may depend on the members that the simulation has selected.
+type warning struct {
+	line    int
+	subject string
+	text    string
+}
+
+func (w warning) isLike(other warning) bool {
+	return w.line == other.line && w.subject == other.subject
+}
+
+// prediction collects the warnings of one simulation.
+type prediction struct {
+	run      Run
+	warnings []warning
+}
+
+func (p *prediction) warn(line int, subject, format string, args ...any) {
+	p.warnings = append(p.warnings, warning{line: line, subject: subject, text: fmt.Sprintf(format, args...)})
+}
+
+// predict simulates the scenario once. It reports false if the random choices make a step impossible.
+func (s Scenario) predict(run Run, random *rand.Rand) ([]warning, bool) {
+	p := prediction{run: run}
+	sim := newSimulation(run.Members, s.Zones, random)
+	revisions := newRevisions()
+	var waited time.Duration
+	hasRecovery := false
+	for _, step := range s.Steps {
+		elementary, err := sim.do(step)
+		if err != nil {
+			return nil, false
+		}
+		for _, step := range elementary {
+			if step.Restores() && step.Method != recovery.RouteReplay && !run.HasApplication {
+				p.checkRestore(step, revisions.since[step.Backup])
+			}
+			revisions.apply(step, sim.state)
+		}
+		hasRecovery = hasRecovery || step.EndsHistory() || sim.state.Quorum() == Lost
+		if waited < run.Timeout && waited+step.Wait >= run.Timeout {
+			p.warn(step.Line, "timeout", "the run will have NO VERDICT, because the waits up to this step take %s and --timeout is %s. "+
+				"Raise --timeout", waited+step.Wait, run.Timeout)
+		}
+		waited += step.Wait
+	}
+	if run.RTO != nil && !hasRecovery {
+		p.warn(0, "rto", "the run will have NO VERDICT, because no step causes quorum loss or restores the cluster, so there is no "+
+			"recovery time. Remove the rto target")
+	}
+	p.checkEnding(sim, s.Steps[len(s.Steps)-1].Line)
+	return p.warnings, true
+}
+
+// checkRestore warns if a restore must miss a target, or must let the revision go backwards.
+func (p *prediction) checkRestore(step Step, since sinceBackup) {
+	// A watch resumes at the revision after the last one, which must be below the bumped revision.
+	if step.Bump > 0 && since.highestLead+1 >= int64(step.Bump) {
+		p.warn(step.Line, "bump", "the run will fail, because a bump of %d does not exceed the revisions that clients have seen since the "+
+			"backup %s, including earlier bumps. Use a bump such as %d", step.Bump, step.Backup, since.highestLead+recovery.UsualBump)
+	}
+	if limit := p.run.MaxLost; limit != nil && since.writes > *limit {
+		p.warn(step.Line, "max-lost", "the run will fail, because max-lost is %d and this restore loses at least %d of the writes. "+
+			"Raise max-lost, or restore a later backup", *limit, since.writes)
+	}
+	if limit := p.run.RPO; limit != nil && since.writes > 0 && since.lastWrite >= *limit {
+		p.warn(step.Line, "rpo", "the run will fail, because rpo is %s and the writes that this restore loses span more than that. "+
+			"Raise rpo, or restore a later backup", *limit)
+	}
+}
+
+// checkEnding warns if the cluster cannot be made healthy after the last step, which is on the given line.
+func (p *prediction) checkEnding(sim *simulation, line int) {
+	if sim.state.NeedsRestore() {
+		p.warn(line, "ending", "the run will have NO VERDICT, because too many members have lost their data for the cluster to regain "+
+			"quorum after this last step. Add a step that restores a backup or forces a new cluster")
+	} else if _, err := sim.run(sim.state.Ending()); err != nil {
+		p.warn(line, "ending", "the run will have NO VERDICT, because the cluster cannot be made healthy after this last step: %v", err)
+	}
+}
