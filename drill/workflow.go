@@ -147,6 +147,11 @@ func (s *runState) recordExits(ctx context.Context, err error) error {
 	d := s.drill
 	exits := readiness.UnexpectedExits(ctx, d.clusters)
 	wasReady := !d.events.At(EventReady).IsZero() || !d.events.At(EventAgreed).IsZero() // a backup check has no original cluster
+	if ctx.Err() == nil && len(exits) > 0 {
+		if rejection := d.rejectedFlag(ctx, wasReady); rejection != nil {
+			return rejection
+		}
+	}
 	if ctx.Err() == nil && len(exits) > 0 && wasReady {
 		err = s.record(readiness.ExitIncident(exits, err))
 	}

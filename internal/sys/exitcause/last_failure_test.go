@@ -1,6 +1,7 @@
 package exitcause
 
 import (
+	"strings"
 	"testing"
 	"time"
 )
@@ -23,6 +24,16 @@ func TestLastFailure(t *testing.T) {
 		at, got := LastFailure(log)
 		if got != want || (at.UTC().Format(time.RFC3339) == stamp) != (want != "") {
 			t.Errorf("%q: got %q at %v, want %q", log, got, at, want)
+		}
+	}
+}
+
+func TestFlagErrorIsTheLineBeforeTheHelp(t *testing.T) {
+	const rejection = `invalid value "2s" for flag -election-timeout: parse error`
+	const earlier = `{"level":"info","msg":"flag provided but not defined"}` + "\n"
+	for output, want := range map[string]string{earlier + rejection + "\nUsage:\n\n  etcd [flags]\n": rejection, earlier: ""} {
+		if got := FlagError(strings.NewReader(output)); got != want {
+			t.Errorf("%q: got %q, want %q", output, got, want)
 		}
 	}
 }
