@@ -61,7 +61,7 @@ func (h host) etcdUnits(ctx context.Context) (found []*Startup, err error) {
 		return nil, err
 	}
 	for _, p := range all {
-		if !strings.Contains(p.get("Id")+p.get("ExecStart"), "etcd") || p.get("ExecStart") == "" || p.get("Type") == "oneshot" {
+		if !p.mayRunEtcd() {
 			continue
 		}
 		if s, runsEtcd := h.readUnit(ctx, p); runsEtcd {
