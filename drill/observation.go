@@ -35,6 +35,7 @@ var (
 const (
 	TooFewMembers = verify.TooFewMembers
 	CommandFailed = verify.CommandFailed
+	NoRestore     = verify.NoRestore
 )
 
 // defaultCompleteTimeout is the default of Observed.CompleteWithin.
@@ -59,6 +60,9 @@ type Observed struct {
 	// CompleteWithin is how long members may take to join after the first write to the recovered cluster. After the function that was passed
 	// to During has returned, it also limits the wait for that write. The default is 2 minutes.
 	CompleteWithin time.Duration
+	// RequireRestore makes the outcome Damaged, with a NoRestore finding, if the cluster continues on its old data or nothing happens to it.
+	// The error then does not wrap ErrNoOutage.
+	RequireRestore bool
 	// Goals are the targets for the recovery time and the lost writes. They affect Report.Result, but not the verdict.
 	Goals Goals
 	// Labels are the user's annotations, such as the environment or a ticket, for the report.

@@ -29,7 +29,12 @@ func (o *Observation) finish(ctx context.Context, test testRun) {
 		out.Outage = o.describeOutage(span)
 		logErr = o.logOutage(span)
 	}
+	lacksRestore := o.config.RequireRestore && !result.state.Replaced
 	switch {
+	case err == nil && lacksRestore:
+		if err = o.judge(result, &out); err == nil {
+			out.Verdict, err = o.record(noRestore("the cluster still has its old data"))
+		}
 	case err == nil:
 		err = o.judge(result, &out)
 	case errors.Is(err, errDown):
@@ -37,6 +42,12 @@ func (o *Observation) finish(ctx context.Context, test testRun) {
 	case errors.Is(err, errTooSmall):
 		out.Runbook = describeRecovery(result)
 		out.Verdict, err = o.record(verify.Incident{Kind: verify.IncidentSplit, Recovery: out.Runbook})
+	case lacksRestore && errors.Is(err, ErrNoOutage):
+		out.Verdict, err = o.record(noRestore("no member was restarted, added or removed"))
+	case lacksRestore && errors.Is(err, errNothingAfter):
+		out.Verdict, err = o.record(noRestore(err.Error()))
+	case lacksRestore && test.aborted && errors.Is(ctx.Err(), context.DeadlineExceeded):
+		out.Verdict, err = o.record(noRestore("the time limit (--timeout) expired before the test finished"))
 	case errors.Is(err, ErrNoOutage) && result.state.Epoch() > 0:
 		o.observer.DismissOutages()
 		err = fmt.Errorf("%s; %w", strings.Join(describeInterruptions(o.observer.State()), "; "), err)
@@ -155,6 +166,18 @@ func notServing(ctx context.Context, state observe.State) verify.Incident {
 	}
 	finding := verify.Finding{Kind: verify.Dead, Outcome: verify.Damaged, Text: text}
 	return verify.Incident{Kind: verify.IncidentNotServing, Findings: []verify.Finding{finding}}
+}
+
+// noRestore returns the incident for a cluster that had to be restored but was not. observed says what happened instead.
+func noRestore(observed string) verify.Incident {
+	finding := verify.Finding{
+		Kind:    verify.NoRestore,
+		Outcome: verify.Damaged,
+		Text:    "a restore is required, but none was observed: " + observed,
+		Do: "Check that the runbook stops every member, restores the backup into the data directory that etcd really uses, " +
+			"and then starts the members.",
+	}
+	return verify.Incident{Kind: verify.IncidentNoRestore, Findings: []verify.Finding{finding}}
 }
 
 // outageSpan returns the period that counts as the recovery time: from the start of the first outage to the end of the last one, because a

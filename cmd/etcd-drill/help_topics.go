@@ -53,7 +53,7 @@ func flagTopics(command string) []flagTopic {
 			{title: "Backup", flags: "canary read max-unpacked"},
 		},
 		"observe": {
-			{title: "Observed cluster", flags: "write-to-it after members complete-within timeout"},
+			{title: "Observed cluster", flags: "write-to-it require-restore after members complete-within timeout"},
 			{title: "Credentials", flags: "cacert cert key user"},
 		},
 		"restore": {

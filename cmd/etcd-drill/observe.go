@@ -22,6 +22,7 @@ type observeCommand struct {
 	connection
 	output
 	writeToIt   bool
+	mustRestore bool
 	afterURLs   string
 	members     int
 	out         string
@@ -64,6 +65,8 @@ reachable individually, at one of these URLs or at a URL that it advertises.`,
 	}
 	flags := cmd.Flags()
 	flags.BoolVar(&o.writeToIt, "write-to-it", false, "allow writes to the cluster (required). Never use this flag on a production cluster")
+	flags.BoolVar(&o.mustRestore, "require-restore", false,
+		"fail unless the cluster is restored from a backup. Use this flag to test a runbook (see docs/unchanged-runbook.md)")
 	flags.StringVar(&o.afterURLs, "after", "", "client URLs of the recovered cluster (default: URLS)")
 	flags.IntVar(&o.members, "members", 0,
 		"number of voting members that the recovered cluster must have "+
@@ -179,6 +182,7 @@ func (o *observeCommand) config(flags *pflag.FlagSet, urls string) (config drill
 	config = drill.Observed{
 		Endpoints:      cluster.Endpoints,
 		Members:        o.members,
+		RequireRestore: o.mustRestore,
 		TLS:            cluster.TLS,
 		Login:          cluster.Login,
 		Folder:         cmp.Or(o.out, filepath.Join(drillsDir, id)),

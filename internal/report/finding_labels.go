@@ -39,6 +39,7 @@ func findingLabels() map[verify.Kind]string {
 		verify.NotRestored:   "backup not restored",
 		verify.TooFewMembers: "too few members",
 		verify.CommandFailed: "test command failed",
+		verify.NoRestore:     "nothing restored",
 		verify.Inconsistent:  "inconsistent cluster",
 
 		verify.WatchOrder:      "watch events out of order",

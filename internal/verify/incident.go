@@ -21,6 +21,7 @@ const (
 	IncidentUncompacted  IncidentKind = "uncompacted"   // members still serve revisions that were compacted
 	IncidentInconsistent IncidentKind = "inconsistent"  // the members of the user's running cluster disagree
 	IncidentClients      IncidentKind = "clients"       // clients received wrong responses or lost their leases
+	IncidentNoRestore    IncidentKind = "no-restore"    // an observation required a restore, but there was none
 )
 
 // IncidentCommandFailed means that the command or function that ran during an observation failed. Its finding follows any earlier ones,

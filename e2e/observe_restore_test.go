@@ -1,0 +1,44 @@
+package e2e
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/etcd-drill/etcd-drill/drill"
+	. "github.com/etcd-drill/etcd-drill/drill/matchers"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+)
+
+var _ = Describe("observe --require-restore", Label("cli", "etcd", "process"), func() {
+	const backUp = "on a snapshot save snapshot.db; "
+
+	DescribeTable("stores a verdict that can be verified again", func(ctx SpecContext, script string, failure verify.Kind) {
+		f := newExternalCluster(ctx, oneMember)
+		p := f.observeCommand(f.url("a"), script, "--require-restore")
+		code, verdict := 0, BeIntact()
+		if failure != "" {
+			code, verdict = 1, BeDamaged(WithFinding(failure, ""))
+		}
+		p.expectExit(ctx, code)
+		Expect(p.report().Failure).To(BeEmpty())
+		Expect(os.Remove(filepath.Join(p.out, "verdict.json"))).To(Succeed())
+		Expect(drill.Judge(p.out)).To(verdict)
+		p.user.call("report", p.out).expectExit(ctx, code)
+	},
+		Entry("a restore", backUp+"stop a; token=new; restore snapshot.db a; start a", verify.Kind("")),
+		Entry("a restore into a directory that etcd does not use",
+			backUp+"stop a; etcdutl snapshot restore snapshot.db --data-dir unused; start a", verify.NoRestore),
+		Entry("nothing", Label("full"), "true", verify.NoRestore),
+	)
+
+	It("fails in Go if nothing happens", func(ctx SpecContext) {
+		f := newExternalCluster(ctx, oneMember)
+		observation := must(drill.Observe(ctx, drill.Observed{Endpoints: []string{f.url("a")}, Folder: tempPath("run"), RequireRestore: true}))
+		DeferCleanup(observation.Close)
+		Expect(observation.During(ctx, func(context.Context) error { return nil })).To(BeDamaged(WithFinding(drill.NoRestore, "")))
+	})
+})
