@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -15,6 +16,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/host"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
+	"github.com/etcd-drill/etcd-drill/internal/userscript"
 )
 
 // drillFlags holds the flags shared by the backup, check, rehearse and gameday commands.
@@ -61,13 +63,16 @@ func (d *drillFlags) addOutputFlags(flags *pflag.FlagSet) {
 	flags.BoolVar(&d.quiet, "quiet", false, "print only the result and errors")
 }
 
+// scriptCaution ends the help of the flags that run a script against the test cluster.
+const scriptCaution = "The script runs on this machine with your permissions, not in a sandbox (see docs/runbook.md)"
+
 // add registers the flags of check and rehearse. keep is the default for --keep.
 func (d *drillFlags) add(flags *pflag.FlagSet, keep drill.Keep) {
 	d.hostFlags.add(flags)
 	durationVar(flags, &d.rto, "rto", 0, rtoUsage)
 	durationVar(flags, &d.rpo, "rpo", 0, "fail if the lost writes span more than this duration, for example 5s")
 	flags.StringVar(&d.spec.Runbook, "runbook", "",
-		"recover the cluster with this script instead of the built-in procedure (see docs/runbook.md)")
+		"recover the cluster with this script instead of the built-in procedure. "+scriptCaution)
 	d.verifyFlags.add(flags)
 	d.addOutputFlags(flags)
 	flags.Uint64Var(&d.spec.BumpRevision, "bump-revision", 0,
@@ -138,6 +143,17 @@ func (d *drillFlags) validateRunbook(runtimeGiven bool) error {
 		return usage(errors.New("--runbook requires members that run as local processes. Use --runtime process"))
 	}
 	d.runtime = string(host.Process)
+	return nil
+}
+
+// refuseHostScripts returns a usage error if the runbook or the backup command is meant for real hosts. drill.Open refuses them too, but
+// by then the command may have contacted a cluster. A command that cannot be resolved is reported elsewhere.
+func (d *drillFlags) refuseHostScripts(ctx context.Context) error {
+	runbook, _ := spec.ResolveRunbook(d.spec.Runbook)
+	backupCommand, _ := spec.ResolveCommand("--backup-command", d.spec.BackupCommand)
+	if err := userscript.RefuseHostScripts(ctx, runbook, backupCommand); err != nil {
+		return usage(err)
+	}
 	return nil
 }
 

@@ -8,6 +8,8 @@ etcdctl() { # etcdctl rejects --endpoints while the variable is set
   esac
 }
 PROMPT_COMMAND='history 1 >>"$DRILL_COMMANDS"'
+echo "This shell is not a sandbox: commands run on this machine with your permissions."
+echo "Do not use systemctl or /var/lib/etcd. They do not belong to the test cluster."
 echo "Commands in this shell are recorded for the report. Members:"
 for m in $DRILL_MEMBERS; do
   data=DRILL_${m}_DATA_DIR client=DRILL_${m}_CLIENT_URL peer=DRILL_${m}_PEER_URL pid=DRILL_${m}_PID

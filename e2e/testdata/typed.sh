@@ -3,6 +3,8 @@
 #
 # "typed.sh kubeadm" turns a private mount namespace into a kubeadm node for m1. /var/lib/etcd is a mount point, and etcd runs in a
 # container that mounts only that directory and the certificates.
+#
+# etcd-drill: allow-host-commands
 set -eu
 
 run_on_every_host() {

@@ -1,0 +1,95 @@
+package e2e
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/etcd-drill/etcd-drill/drill"
+)
+
+// hostWithOwnEtcd turns private mount, network and PID namespaces into a host with its own etcd unit, and defines functions that hand
+// scripts to etcd-drill. The scripts would destroy that etcd, so they exist only in the private /run.
+const hostWithOwnEtcd = `set -eu
+for dir in /var/lib /etc/systemd /run; do mount -t tmpfs none $dir; done
+ip link set lo up
+mkdir -p /etc/systemd/system /run/bin /run/work
+cd /run/work
+printf '[Service]\nExecStart=/usr/local/bin/etcd --name own --data-dir /var/lib/etcd\n' >/etc/systemd/system/etcd.service
+etcd --name own --data-dir /var/lib/etcd >etcd.log 2>&1 &
+printf '#!/bin/sh\ntouch /run/systemctl-called\n[ "$1" != stop ] || kill %s\n' $! >/run/bin/systemctl
+chmod +x /run/bin/systemctl
+PATH=/run/bin:$PATH
+etcdctl --endpoints 127.0.0.1:2379 --dial-timeout 1m --command-timeout 1m put mine precious
+etcdctl --endpoints 127.0.0.1:2379 snapshot save backup.db
+cat >five.sh <<'END'
+#!/bin/sh
+systemctl stop etcd
+rm -rf /var/lib/etcd
+etcdutl snapshot restore /backups/etcd.db --data-dir /var/lib/etcd
+systemctl start etcd
+END
+sed 's|/backups/etcd.db|$DRILL_BACKUP|' five.sh >half.sh
+printf '#!/bin/sh\necho "started with $DRILL_BACKUP"\nexit 1\n' >harmless.sh
+chmod +x *.sh
+exits() { want=$1; shift; code=0; "$PROGRAM" "$@" || code=$?; [ $code = $want ] || { echo "$*: exit code $code"; exit 1; }; }
+untouched() {
+  [ ! -e /run/systemctl-called ]
+  [ -e /var/lib/etcd/member/snap/db ]
+  etcdctl --endpoints 127.0.0.1:2379 get mine | grep precious
+}
+`
+
+// onHostWithOwnEtcd runs a script after hostWithOwnEtcd, and returns its standard error on one line.
+func onHostWithOwnEtcd(ctx SpecContext, script string) string {
+	GinkgoHelper()
+	namespaces := []string{"--mount", "--net", "--pid", "--fork", "--kill-child", "--mount-proc"}
+	if exec.Command("unshare", append(namespaces, "sh", "-c", "test -d /etc/systemd && ip link set lo up")...).Run() != nil {
+		Skip("only root can create namespaces")
+	}
+	u := processUser()
+	u.program = "unshare"
+	u.env = []string{"PROGRAM=" + suite.program, "PATH=" + installEmbeddedEtcd() + ":" + os.Getenv("PATH")}
+	p := u.call(append(namespaces, "sh", "-c", hostWithOwnEtcd+script+"\nuntouched")...)
+	p.expectExit(ctx, 0)
+	return strings.Join(strings.Fields(string(p.Err.Contents())), " ")
+}
+
+var _ = Describe("a script for real hosts", Label("cli", "etcd", "process"), func() {
+	It("is refused, and this machine's own etcd is untouched", func(ctx SpecContext) {
+		Expect(onHostWithOwnEtcd(ctx, `
+exits 64 rehearse --runbook ./five.sh
+exits 64 rehearse --runbook ./five.sh --dry-run
+exits 64 rehearse --runbook "sh five.sh" --interrupt restore
+exits 64 rehearse --runbook ./harmless.sh --backup-command ./five.sh
+exits 64 check backup.db --runbook ./five.sh
+exits 64 check backup.db --runbook ./half.sh
+[ ! -e .drill ]`)).To(And(
+			ContainSubstring("line 2 of /run/work/five.sh mentions systemctl"),
+			ContainSubstring("--backup-command: "),
+			ContainSubstring("line 2 of /run/work/half.sh mentions etcd.service"),
+			Not(ContainSubstring("stop etcd")),
+		))
+	})
+
+	It("is not the only risk, so any other script runs after a warning", func(ctx SpecContext) {
+		Expect(onHostWithOwnEtcd(ctx, "exits 1 check backup.db --runbook ./harmless.sh")).To(
+			MatchRegexp(`Warning: .* own \(etcd.service, data in /var/lib/etcd\).* started with /`))
+	})
+
+	It("is refused by drill.Rehearse before there is a run directory", func(ctx SpecContext) {
+		spec := drill.DefaultSpec()
+		spec.Runbook = processUser().put("restore.sh", []byte("#!/bin/sh\necho systemctl\n"))
+		Expect(os.Chmod(spec.Runbook, 0o700)).To(Succeed())
+		folder := filepath.Join(filepath.Dir(spec.Runbook), "run")
+		runtime := processUser().runtime(ctx)
+		DeferCleanup(runtime.Close)
+		_, err := drill.Rehearse(ctx, spec, drill.Options{Runtime: runtime, Worker: worker(), Folder: folder, StateDir: tempPath("state")})
+		Expect(err).To(And(MatchError(drill.ErrUsage), MatchError(ContainSubstring("mentions systemctl"))))
+		Expect(folder).NotTo(BeADirectory())
+	})
+})
