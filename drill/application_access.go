@@ -48,7 +48,7 @@ func (d *Drill) startBehindRelay(ctx context.Context) (*appClients, *harness.Clu
 	for _, name := range layout.Names() {
 		a.endpoints = append(a.endpoints, d.clientURLs[name])
 	}
-	d.policy.dryCanary = true
+	d.policy.ownWorkload = true
 	cluster, err := d.Start(ctx)
 	if err != nil {
 		return nil, nil, err

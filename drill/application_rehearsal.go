@@ -99,7 +99,10 @@ func (a *applicationRehearsal) fail(ctx context.Context) (err error) {
 	if err := a.clients.noteKeys(ctx, a.cluster.Members()[0]); err != nil {
 		return err
 	}
-	if a.recovery.Outage, err = d.Inject(ctx, a.cluster, d.fault); err != nil {
+	stopTicking := tickFor(ctx, d.fault.Traits(), a.cluster.Members())
+	a.recovery.Outage, err = d.Inject(ctx, a.cluster, d.fault)
+	stopTicking()
+	if err != nil {
 		return err
 	}
 	start := time.Now()
@@ -160,16 +163,11 @@ func (a *applicationRehearsal) stopForRestore(ctx context.Context) (err error) {
 	if !rec.Outage.LostQuorum() {
 		return fmt.Errorf("the cluster did not lose quorum (%s). Use --lose all or --recovery restart", rec.Outage.Proof.Reason)
 	}
-	replays := d.spec.Route == recovery.RouteReplay
-	if replays {
-		if rec.inWALs, err = d.expectedInWALs(ctx, rec.Outage); err != nil {
-			return err
-		}
+	if d.spec.Route == recovery.RouteReplay {
+		return d.stopAndReplay(ctx, rec, rec.Outage)
 	}
-	if rec.Down, err = d.StopAll(ctx, rec.Outage); err != nil || !replays {
-		return err
-	}
-	return d.replayWALs(ctx, rec)
+	rec.Down, err = d.StopAll(ctx, rec.Outage)
+	return err
 }
 
 func (a *applicationRehearsal) judge(ctx context.Context, runErr error) error {

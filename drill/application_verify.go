@@ -34,14 +34,9 @@ func (a *appClients) verifyRestored(ctx context.Context, s *runState, startedAt 
 	d := s.drill
 	rec := s.recovery
 	cluster := rec.Restored.Cluster
-	evidence := rec.evidence(d.required, rec.identityAfterOutage())
-	evidence.Outage = rec.Outage.evidence()
+	evidence := d.outageRestoreEvidence(rec)
 	evidence.LastRevision = a.highest
-	evidence.Demands = verify.Demands{QuorumLoss: rec.Outage.LostQuorum(), NoLoss: rec.inWALs.all, KeptThrough: rec.inWALs.revision}
-	if !evidence.Demands.QuorumLoss {
-		evidence.Required = evidence.Required.Waive(verify.QuorumKept, verify.CheckOutage)
-	}
-	if rec.inWALs != (walContents{}) {
+	if rec.kept != (keptWrites{}) {
 		evidence.LastRevision = a.lastRevision() // an earlier cluster may have had higher ones
 		evidence.Required = evidence.Required.With(verify.CheckRevision)
 	}
@@ -51,19 +46,11 @@ func (a *appClients) verifyRestored(ctx context.Context, s *runState, startedAt 
 		return report.LeasedKeys{}, fmt.Errorf("collect evidence: %w", err)
 	}
 	rec.Restored.unrenewedLeases = contents.Leases
-	read := reading{
-		reader:    reader,
-		cluster:   cluster,
-		at:        rec.readAt(),
-		extent:    keysAndHash,
-		backup:    rec.Source,
-		readTools: d.readBackupTools,
-		readBackup: func(context.Context, recovery.Source, *verify.Source) (recovery.Contents, error) {
-			return contents, nil
-		},
-		concurrentTask: func(ctx context.Context, startReads func()) error {
-			return d.checkFence(ctx, rec, &evidence, startReads)
-		},
+	read := d.fencedReading(rec, &evidence)
+	read.reader = reader
+	read.extent = keysAndHash
+	read.readBackup = func(context.Context, recovery.Source, *verify.Source) (recovery.Contents, error) {
+		return contents, nil
 	}
 	if _, err := read.readInto(ctx, &evidence); err != nil {
 		return report.LeasedKeys{}, err

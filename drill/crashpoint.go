@@ -65,7 +65,7 @@ func (w *crashPoint) run(ctx context.Context) error {
 func (w *crashPoint) verify(ctx context.Context) (err error) {
 	d := w.drill
 	healed := w.recovery.Healed()
-	healed.keptThrough = w.flushed
+	healed.kept.revision = w.flushed
 	// A member that has forgotten a compaction could not be compared with the others.
 	if err := checkLastCompaction(ctx, healed.Cluster); err != nil {
 		return err

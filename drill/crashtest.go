@@ -76,7 +76,10 @@ func (s *runState) runCrashTest(ctx context.Context, origin dataOrigin) error {
 
 // newCrashTest returns a crash test with a drill of its own, which shares the parent's run and site.
 func newCrashTest(parent *Drill, cluster *harness.Cluster, origin dataOrigin) (*crashTest, error) {
-	d := *parent
+	d, err := parent.openChild(parent.folder.CrashTest(), nil) // the parent's events describe the progress
+	if err != nil {
+		return nil, err
+	}
 	d.spec.Fault = "kill"
 	d.spec.Lose = faults.All
 	d.spec.Route = recovery.RouteRestart
@@ -89,8 +92,6 @@ func newCrashTest(parent *Drill, cluster *harness.Cluster, origin dataOrigin) (*
 	backup := parent.spec.UserBackup
 	d.policy = policy{noReaders: backup != nil && backup.WritesOnly, compressEvidence: parent.policy.compressEvidence}
 	d.required = spec.Required(spec.CrashTest, d.spec, false)
-	d.opts.Notify = nil // the parent's events describe the progress
-	d.opts.Folder = string(parent.folder.CrashTest())
 	d.originalEtcd = parent.restoreEtcd
 	d.fault = faults.Kill(faults.All)
 	if origin == userData {
@@ -99,14 +100,8 @@ func newCrashTest(parent *Drill, cluster *harness.Cluster, origin dataOrigin) (*
 	if d.root.User != "" {
 		d.required = d.required.With(verify.CheckLogins)
 	}
-	var err error
-	if d.workspace, err = openWorkspace(d.opts); err != nil {
-		return nil, err
-	}
-	d.run = parent.run
-	d.site = parent.site
 	return &crashTest{
-		runState: runState{drill: &d},
+		runState: runState{drill: d},
 		cluster:  cluster,
 		origin:   origin,
 	}, nil

@@ -16,7 +16,6 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/scenario"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
-	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
@@ -32,13 +31,14 @@ type engine struct {
 	script    *appScript  // nil unless the application is a script
 	disrupted bool        // the application has seen a step that can disturb it
 
-	state    *scenario.State
-	original *harness.Cluster // nil until it has started
-	cluster  *harness.Cluster
-	injuries map[string][]injury // by member, the faults under which it keeps running
-	filtered []string            // the members that have packet filter rules
-	loss     *quorumLoss         // nil while the cluster may have quorum
-	backups  map[string]namedBackup
+	state     *scenario.State
+	original  *harness.Cluster // nil until it has started
+	cluster   *harness.Cluster
+	injuries  map[string][]injury // by member, the faults under which it keeps running
+	filtered  []string            // the members that have packet filter rules
+	loss      *quorumLoss         // nil while the cluster may have quorum
+	rejecting *quorumLoss         // a loss that has ended, while an alarm still rejects every write; otherwise nil
+	backups   map[string]namedBackup
 
 	history   *scenarioHistory   // the current one; nil if none is open
 	histories []*scenarioHistory // all that have started
@@ -46,6 +46,7 @@ type engine struct {
 	position string                // describes the current step, for errors and findings
 	story    []report.ScenarioStep // the steps that have started
 	outages  map[int]verify.Outage // by index in story, the outage from which the step recovered
+	healings []report.Phase        // the phases of the recoveries that only healed the cluster
 	expanded int                   // the number of steps whose targets have been resolved
 	resolved []scenario.Step       // their elementary steps
 	finished bool
@@ -206,7 +207,11 @@ func (e *engine) expand(ctx context.Context, step scenario.Step) ([]scenario.Ste
 	if err := e.checkStartedFor(step); err != nil {
 		return nil, err
 	}
-	steps, err := e.state.Expand(step, scenario.Chooser{Random: e.random, Leader: asking(e.awaitLeader), Newest: asking(e.newest)})
+	newest := e.newestMember
+	if step.Verb == scenario.CopyDB {
+		newest = e.newestDatabase
+	}
+	steps, err := e.state.Expand(step, scenario.Chooser{Random: e.random, Leader: asking(e.awaitLeader), Newest: asking(newest)})
 	if err != nil && chooseErr == nil {
 		return nil, fmt.Errorf("the step is impossible: %w", err)
 	}
@@ -238,6 +243,12 @@ func (e *engine) runAll(ctx context.Context, steps []scenario.Step) error {
 			if err := e.pauseWriters(ctx); err != nil {
 				return err
 			}
+		}
+		if e.endsUnobservedLoss(step) {
+			if err := e.expectNoQuorum(ctx); err != nil {
+				return err
+			}
+			startedAt = time.Now()
 		}
 		before := e.state.Clone()
 		if !step.EndsHistory() { // a recovery needs the old state until it has stopped the old cluster
@@ -294,8 +305,7 @@ func (e *engine) run(ctx context.Context, step scenario.Step, before *scenario.S
 	case scenario.App:
 		return e.callScript(ctx, step.Call)
 	case scenario.Wait:
-		e.excludeFromRecovery(step.Wait)
-		return await.Pause(ctx, step.Wait)
+		return e.wait(ctx, step.Wait)
 	case scenario.Expect:
 		if step.Quorum {
 			return e.awaitQuorum(ctx, e.state)
@@ -303,13 +313,6 @@ func (e *engine) run(ctx context.Context, step scenario.Step, before *scenario.S
 		return e.expectNoQuorum(ctx)
 	}
 	return fmt.Errorf("unknown step %q", step.Verb)
-}
-
-// excludeFromRecovery deducts the time of a step from the current outage, if any.
-func (e *engine) excludeFromRecovery(length time.Duration) {
-	if e.loss != nil {
-		e.loss.waited += length
-	}
 }
 
 // followMembers tells the clients that the membership has changed.

@@ -48,9 +48,7 @@ func (e *engine) inject(ctx context.Context, step scenario.Step, before *scenari
 	if err != nil {
 		return fmt.Errorf("start %s: %w", step.During, err)
 	}
-	if traits.ComesBack && e.app == nil {
-		defer e.provideTraffic(ctx, slices.Concat(e.members(inSync), victims)[0])()
-	}
+	defer e.provideTraffic(ctx, traits, slices.Concat(e.members(inSync), victims)[0])()
 	group, groupCtx := errgroup.WithContext(ctx)
 	for i, m := range victims {
 		v := faults.Victim{

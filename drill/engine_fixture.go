@@ -62,7 +62,7 @@ func (f *fixture) StartWorkload(ctx context.Context, keys int) error {
 	if err := d.checkRuntime(ctx, d.spec); err != nil {
 		return err
 	}
-	d.policy.dryCanary = false
+	d.policy.ownWorkload = false
 	d.required = spec.Required(spec.Scenario, d.spec, false)
 	e.app = nil
 	return e.adopt(ctx, f.first)

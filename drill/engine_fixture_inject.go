@@ -113,9 +113,6 @@ func (f *fixture) observeQuorum(ctx context.Context, traits faults.Traits) (faul
 		if err := f.do(ctx, scenario.Step{Verb: scenario.Expect}); err != nil {
 			return faults.Proof{}, err
 		}
-		if traits.ComesBack && len(e.state.Responding()) == 0 { // the step had no member to observe
-			return e.loss.proof, await.Pause(ctx, faults.DefaultWindow)
-		}
 		return e.loss.proof, nil
 	}
 	observeCtx := ctx

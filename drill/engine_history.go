@@ -25,12 +25,11 @@ type scenarioHistory struct {
 	base     *verify.Base     // the data with which it started; nil for the first history
 	workload *Load            // nil with an application
 
-	provenLoss        *quorumLoss // the last loss of quorum that was observed, or nil
-	setAside          *oldData    // a copy of the last member's data, made before a fault destroyed it
-	removed           *oldData    // the data of a member that was removed while it was down
-	membershipChanged bool
-	pausedLeaders     []string // the members that are paused, and were leaders then
-	resumptions       []resumption
+	provenLoss    *quorumLoss // the last loss of quorum that was observed, or nil
+	setAside      *oldData    // a copy of the last member's data, made before a fault destroyed it
+	removed       *oldData    // the data of a member that was removed while it was down
+	pausedLeaders []string    // the members that are paused, and were leaders then
+	resumptions   []resumption
 
 	requests             *request.Sender
 	resumeWriters        func()   // nil unless a step has paused the writers
@@ -50,9 +49,17 @@ type resumption struct {
 }
 
 // openHistory creates the directory and the drill of the next history. That drill shares the run and the site with the engine's.
-func (e *engine) openHistory() (err error) {
+func (e *engine) openHistory() error {
 	parent := e.drill
-	d := *parent
+	number := len(e.histories) + 1
+	d, err := parent.openChild(parent.folder.ScenarioHistory(number), func(event Event) {
+		if isProgress(event.Name) {
+			_ = parent.events.EmitAt(event.At, event.Name, "%s", event.Text) // closing the log reports a failure
+		}
+	})
+	if err != nil {
+		return err
+	}
 	var users request.Users
 	if n := len(e.histories); n > 0 {
 		previous := e.histories[n-1]
@@ -66,24 +73,12 @@ func (e *engine) openHistory() (err error) {
 			d.originalEtcd = d.restoreEtcd
 		}
 	}
-	d.history = len(e.histories) + 1
+	d.history = number
 	d.required = spec.RequiredForHistory(d.spec, recovery.Plan{})
 	if e.app != nil {
 		d.required = spec.RequiredForApplicationHistory()
 	}
-	d.opts.Folder = string(parent.folder.ScenarioHistory(d.history))
-	d.opts.Notify = func(event Event) {
-		if isProgress(event.Name) {
-			_ = parent.events.EmitAt(event.At, event.Name, "%s", event.Text) // closing the log reports a failure
-		}
-	}
-	if d.workspace, err = openWorkspace(d.opts); err != nil {
-		return err
-	}
-	d.run = parent.run
-	d.site = parent.site
-	d.generation = parent.generation
-	e.history = &scenarioHistory{runState: runState{drill: &d}, requests: newSender(&d, users)}
+	e.history = &scenarioHistory{runState: runState{drill: d}, requests: newSender(d, users)}
 	e.histories = append(e.histories, e.history)
 	// The verifier counts the age of leases from this event.
 	return d.events.Emit(EventOpened, "run %s, seed %d", d.run.ID(), d.spec.Seed)
@@ -106,7 +101,7 @@ func (e *engine) nextHistory(ctx context.Context) (err error) {
 	if previous.verdict.Outcome != verify.Intact {
 		return errJudged
 	}
-	if err := e.openHistory(); err != nil {
+	if err := errors.Join(e.discard(ctx, previous.disks()), e.openHistory()); err != nil {
 		return err
 	}
 	h := e.history
@@ -126,6 +121,40 @@ func (e *engine) nextHistory(ctx context.Context) (err error) {
 		return fmt.Errorf("read the recovered data from %s: %w", first.Name(), err)
 	}
 	return h.startWorkload(ctx, e.cluster)
+}
+
+// disks returns the disks that the history has used.
+func (h *scenarioHistory) disks() (disks []harness.Disk) {
+	for _, cluster := range h.drill.clusters {
+		for _, m := range cluster.Members() {
+			if !slices.Contains(disks, m.Disk()) {
+				disks = append(disks, m.Disk())
+			}
+		}
+	}
+	if h.setAside != nil {
+		disks = append(disks, h.setAside.disk)
+	}
+	return disks
+}
+
+// discard deletes the data on those disks that the current cluster does not use, unless all data is to be kept. etcd allocates 122 MiB for
+// each member's WAL, so a long scenario would otherwise fill the file system.
+func (e *engine) discard(ctx context.Context, disks []harness.Disk) error {
+	if e.drill.opts.Keep == KeepAll {
+		return nil
+	}
+	for _, disk := range disks {
+		if slices.ContainsFunc(e.cluster.Members(), func(m *harness.Member) bool { return m.Disk() == disk }) {
+			continue
+		}
+		if err := disk.Erase(ctx); err != nil { // its machine may be gone, and Close tries again
+			if err := e.drill.events.Emit(EventSwept, "cannot delete the data of a former member: %v", err); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 // startWorkload returns when every member has the history's first writes, so that any later backup can be compared with its ledger.
@@ -215,7 +244,7 @@ func (h *scenarioHistory) setVerdict(verdict verify.Verdict, err error) error {
 // verifySurvivingCluster ends a history without a recovery. The cluster must be healthy.
 func (e *engine) verifySurvivingCluster(ctx context.Context) (err error) {
 	h := e.history
-	healed := Healed{Cluster: e.cluster, Outage: h.provenLoss.outage(h.first, h.removed)}
+	healed := Healed{Cluster: e.cluster, Outage: h.provenLoss.outage(h.first, remains{}, h.removed), probes: h.recovery.probes}
 	if e.app == nil {
 		if err := e.awaitWrites(ctx, extraWrites, e.state); err != nil {
 			return err

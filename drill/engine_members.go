@@ -39,9 +39,7 @@ func (e *engine) change(ctx context.Context, before *scenario.State, request fun
 
 // add adds a member as a learner, starts it, and promotes it when it has caught up.
 func (e *engine) add(ctx context.Context, name string, before *scenario.State) error {
-	h := e.history
-	d := h.drill
-	h.membershipChanged = true
+	d := e.history.drill
 	via, err := e.via(ctx, before, name)
 	if err != nil {
 		return err
@@ -97,13 +95,17 @@ func (e *engine) add(ctx context.Context, name string, before *scenario.State) e
 // remove removes a member from the cluster, and kills it if it has not exited by then.
 func (e *engine) remove(ctx context.Context, name string, before *scenario.State) error {
 	h := e.history
-	h.membershipChanged = true
 	m := e.member(name)
 	via, err := e.via(ctx, before, name)
 	if err != nil {
 		return err
 	}
 	isRunning := slices.Contains(before.Running(), name)
+	if othersWork := len(before.Degraded()) == 0 && slices.Equal(before.InSync(), before.Running()); !isRunning && othersWork {
+		if err := h.tryUnsafeAdd(ctx, e.cluster, before.Running()); err != nil {
+			return err
+		}
+	}
 	if isRunning {
 		m.ExpectEnd()
 	} else if slices.Contains(before.WithData(), name) && h.removed == nil {
@@ -134,6 +136,11 @@ func (e *engine) remove(ctx context.Context, name string, before *scenario.State
 	e.forget(name)
 	e.cluster = e.cluster.Without(name)
 	e.followMembers()
+	if h.removed == nil || h.removed.member != m {
+		if err := e.discard(ctx, []harness.Disk{m.Disk()}); err != nil {
+			return err
+		}
+	}
 	return e.filter(ctx, e.state.Running()) // a later member can get the removed one's address
 }
 

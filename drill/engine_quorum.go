@@ -13,56 +13,18 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/collect"
 	"github.com/etcd-drill/etcd-drill/internal/history"
-	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/scenario"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
-
-// quorumLoss is a period in which the faults in effect rule out quorum.
-type quorumLoss struct {
-	cause  scenario.Step // the elementary step that cost quorum
-	since  time.Time
-	waited time.Duration // the time of the wait steps since then
-
-	proof     faults.Proof // zero until the loss has been observed
-	survivors []string     // the members that were observed
-}
-
-// outage describes the loss for the evidence, with the data for the fencing check. The loss is nil if the cluster kept its quorum.
-func (l *quorumLoss) outage(cluster *harness.Cluster, old *oldData) *Outage {
-	described := &faults.Outage{}
-	if l != nil {
-		described = &faults.Outage{
-			Fault:     string(scenario.Partition), // a cut is a partial one
-			Target:    faults.All,                 // the evidence then demands a loss of quorum
-			Victims:   l.cause.Target,
-			Survivors: l.survivors,
-			SignalAt:  l.since,
-			Proof:     l.proof,
-		}
-		if l.cause.Verb == scenario.Inject {
-			described.Fault = l.cause.Fault.Name()
-		}
-	}
-	return &Outage{Outage: described, cluster: cluster, savedData: old, combined: true}
-}
-
-// outage describes the current cluster's loss of quorum, if any.
-func (e *engine) outage(old *oldData) *Outage { return e.loss.outage(e.cluster, old) }
 
 // settle follows an elementary step that started at the given time. It notes whether the step cost quorum or brought it back, waits for
 // the members that can catch up, and compares their data.
 func (e *engine) settle(ctx context.Context, step scenario.Step, startedAt time.Time) error {
 	unsettled := e.state.Clone() // says whether etcd must succeed
 	catchingUp := e.state.Settle()
-	switch isLost := e.state.Quorum() == scenario.Lost; {
-	case isLost && e.loss == nil:
-		e.loss = &quorumLoss{cause: step, since: startedAt}
-	case !isLost && e.loss != nil:
-		if err := e.regainQuorum(ctx, unsettled, startedAt); err != nil {
-			return err
-		}
+	if err := e.followQuorum(ctx, step, unsettled, startedAt); err != nil {
+		return err
 	}
 	if len(catchingUp) > 0 {
 		if err := e.blame(ctx, unsettled, e.awaitReady(ctx, catchingUp)); err != nil {
@@ -100,24 +62,6 @@ func (e *engine) checkRebuilt(ctx context.Context, names []string) error {
 	return nil
 }
 
-// regainQuorum waits for the first write after a step has healed enough members, and records that as a recovery.
-func (e *engine) regainQuorum(ctx context.Context, state *scenario.State, healedAt time.Time) error {
-	loss := e.loss
-	recovered := &report.ScenarioRecovery{QuorumLost: true}
-	e.step().Recovery = recovered
-	e.outages[len(e.story)-1] = e.outage(nil).evidence()
-	start := loss.since.Add(loss.waited)
-	parts := []report.TimedStep{{Name: report.PartDetect, From: start, To: healedAt}}
-	err := e.awaitQuorum(ctx, state)
-	if err == nil {
-		parts = append(parts, report.TimedStep{Name: report.PartFirstWrite, From: healedAt, To: time.Now()})
-		e.loss = nil
-	}
-	recovered.RTO = report.NewRTO(start, parts)
-	recovered.RTO.SignalAt = loss.since
-	return err
-}
-
 // blame classifies the error of something that a cluster with quorum must do. It counts against etcd only if quorum is certain.
 func (e *engine) blame(ctx context.Context, state *scenario.State, err error) error {
 	if err == nil || state.Quorum() == scenario.Kept {
@@ -128,6 +72,11 @@ func (e *engine) blame(ctx context.Context, state *scenario.State, err error) er
 
 // awaitQuorum waits until one of the members that reach a majority commits a write, which changes no key.
 func (e *engine) awaitQuorum(ctx context.Context, state *scenario.State) error {
+	return e.awaitCommit(ctx, state, collect.CommitNothing)
+}
+
+// awaitCommit waits until commit succeeds for one of the members that reach a majority.
+func (e *engine) awaitCommit(ctx context.Context, state *scenario.State, commit func(context.Context, *harness.Member) error) error {
 	members := e.members(state.Connected())
 	raceCtx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -136,7 +85,7 @@ func (e *engine) awaitQuorum(ctx context.Context, state *scenario.State) error {
 	for i, m := range members {
 		wg.Go(func() {
 			request := await.Request{Name: m.Name() + " to commit a write", Patience: e.drill.opts.ReadyWithin, FirstAttempt: time.Second}
-			if errs[i] = await.Retry(raceCtx, request, func(ctx context.Context) error { return collect.CommitNothing(ctx, m) }); errs[i] == nil {
+			if errs[i] = await.Retry(raceCtx, request, func(ctx context.Context) error { return commit(ctx, m) }); errs[i] == nil {
 				cancel()
 			}
 		})
@@ -212,6 +161,11 @@ func (e *engine) expectNoQuorum(ctx context.Context) error {
 	if len(survivors) == 0 && e.loss == nil {
 		return errors.New("the faults in effect allow quorum, and no member is known to serve clients, so it cannot be observed")
 	}
+	if len(survivors) == 0 && len(e.injuries) > 0 { // as in a rehearsal, members that keep running could still respond at any moment
+		if err := await.Pause(ctx, faults.DefaultWindow); err != nil {
+			return err
+		}
+	}
 	proof, err := faults.ObserveQuorum(ctx, e.cluster, survivors, e.state.Degraded())
 	switch {
 	case err != nil:
@@ -269,9 +223,26 @@ func (e *engine) awaitLeader(ctx context.Context, candidates []string) (leader s
 	return leader, e.blame(ctx, e.state, err)
 }
 
-// newest returns the candidate with the highest revision.
-func (e *engine) newest(ctx context.Context, candidates []string) (string, error) {
-	best, err := e.drill.BestSurvivor(ctx, &Outage{Outage: &faults.Outage{Survivors: candidates}, cluster: e.cluster})
+// newestMember returns the candidate that has committed the most writes. It kills those that run without responding, in order to read
+// their files. The only step that has such candidates forces a new cluster, and would kill them next.
+func (e *engine) newestMember(ctx context.Context, candidates []string) (string, error) {
+	silent := without(candidates, e.state.Responding())
+	for _, m := range e.members(silent) {
+		if err := killIfRunning(ctx, m); err != nil {
+			return "", err
+		}
+	}
+	best, err := e.history.drill.newestMember(ctx, e.members(without(candidates, silent)), e.members(silent))
+	if err != nil {
+		return "", err
+	}
+	return best.Name(), nil
+}
+
+// newestDatabase returns the candidate whose database has the highest revision. It prefers one that was shut down gracefully.
+func (e *engine) newestDatabase(ctx context.Context, candidates []string) (string, error) {
+	killed := without(candidates, e.state.Flushed())
+	best, _, err := e.history.drill.newestDatabase(ctx, slices.Concat(e.members(without(candidates, killed)), e.members(killed)), false)
 	if err != nil {
 		return "", err
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/faults"
@@ -25,6 +24,7 @@ type namedBackup struct {
 	taken     verify.Taken
 	snapshots []savedSnapshot  // empty for a database copy
 	history   *scenarioHistory // whose ledger accounts for the backup's contents
+	flushed   []string         // the members that had been shut down gracefully when it was taken
 	users     request.Users    // what the requests had done to the users in it
 }
 
@@ -37,10 +37,9 @@ func (e *engine) backUp(ctx context.Context, step scenario.Step) (err error) {
 		}
 	}
 	// The phases write a backup to a fixed path in the drill's directory, so each backup gets a directory of its own.
-	d := *e.history.drill
-	dir := filepath.Join(d.run.WorkDir(), fmt.Sprintf("backup-%d", len(e.backups)+1))
-	d.workspace = &workspace{folder: artifacts.Folder(dir), events: e.drill.events, run: d.run, site: d.site}
-	backup := namedBackup{taken: verify.Taken{At: time.Now()}, history: e.history}
+	dir := filepath.Join(e.drill.run.WorkDir(), fmt.Sprintf("backup-%d", len(e.backups)+1))
+	d := e.history.drill.child(artifacts.Folder(dir), e.drill.events)
+	backup := namedBackup{taken: verify.Taken{At: time.Now()}, history: e.history, flushed: e.state.Flushed()}
 	if step.Verb == scenario.CopyDB {
 		backup.source, err = d.copyDB(ctx, m)
 	} else if backup.source, err = d.BackupFrom(ctx, m); err == nil {
@@ -59,28 +58,23 @@ func (e *engine) recoverCluster(ctx context.Context, step scenario.Step) error {
 	h := e.history
 	d := h.drill
 	rec := &h.recovery
-	recovered := &report.ScenarioRecovery{QuorumLost: e.loss != nil, History: d.history, OldCluster: e.cluster.ID()}
+	recovered := &report.ScenarioRecovery{QuorumLost: e.unrecovered() != nil, History: d.history, OldCluster: e.cluster.ID()}
 	e.step().Recovery = recovered
 	startedAt := time.Now()
 	err := e.replaceCluster(ctx, step)
 	recovered.RTO = d.events.Recovery()
-	e.outages[len(e.story)-1] = e.outage(nil).evidence()
-	if e.loss != nil {
-		recovered.RTO.SignalAt = e.loss.since
+	e.outages[len(e.story)-1] = e.outage().evidence()
+	if ongoing := e.unrecovered(); ongoing != nil {
+		recovered.RTO.SignalAt = ongoing.since
 	}
-	if rec.Plan.ClusterID != 0 {
-		recovered.Plan = planReport(rec.Plan)
-		if step.Method == recovery.RouteReplay {
-			recovered.Plan.Route = step.Method.Text()
-			recovered.Plan.Loses = step.Method.Loses()
-		}
-	}
+	recovered.Plan = rec.planReport()
 	if err != nil {
 		return err
 	}
 	e.cluster = rec.Restored.Cluster
 	e.state.Apply(step)
 	e.loss = nil
+	e.rejecting = nil
 	e.filtered = nil
 	clear(e.injuries)
 	d.snapshots = h.backup.snapshots
@@ -108,13 +102,15 @@ func (e *engine) replaceCluster(ctx context.Context, step scenario.Step) (err er
 	d := h.drill
 	rec := &h.recovery
 	start := time.Now()
+	if ongoing := e.unrecovered(); ongoing != nil {
+		start = ongoing.start()
+	}
 	if e.loss != nil {
-		start = e.loss.since.Add(e.loss.waited)
 		if err := e.expectNoQuorum(ctx); err != nil {
 			return err
 		}
 	}
-	rec.Outage = e.outage(e.oldMember(step))
+	rec.Outage = e.outage()
 	if err := d.events.EmitAt(start, EventSignalled, "%s", rec.Outage.Fault); err != nil {
 		return err
 	}
@@ -126,12 +122,11 @@ func (e *engine) replaceCluster(ctx context.Context, step scenario.Step) (err er
 	} else if rec.Ledger, err = h.workload.Stop(ctx); err != nil {
 		return err
 	}
-	// Only the methods that use the members' files need a graceful shutdown, which can take seconds while a leader looks for a successor.
-	graceful := &faults.Outage{}
-	if step.Method == recovery.RouteForce || step.Method == recovery.RouteReplay {
-		graceful.Survivors = without(e.state.Responding(), e.state.Degraded())
+	if step.Restores() {
+		h.backup = e.backups[step.Backup]
+		rec.Source = h.backup.source
 	}
-	if rec.Down, err = d.StopAll(ctx, &Outage{Outage: graceful, cluster: e.cluster}); err != nil {
+	if err := e.stopForRecovery(ctx, step.Method); err != nil {
 		return err
 	}
 	if step.Restores() {
@@ -148,37 +143,32 @@ func (e *engine) replaceCluster(ctx context.Context, step scenario.Step) (err er
 	return nil
 }
 
-// oldMember returns the data on which the fencing check starts an old member, or nil if there is none.
-func (e *engine) oldMember(step scenario.Step) *oldData {
-	candidates := e.state.WithData()
-	if !step.Restores() {
-		candidates = without(candidates, step.Target) // the survivor is part of the new cluster
-	}
-	if len(candidates) == 0 {
-		return e.history.setAside
-	}
-	m := e.member(candidates[0])
-	return &oldData{member: m, disk: m.Disk()}
-}
-
-// planRestore plans to restore the step's backup. For a replay, it first applies the members' WALs to it.
-func (e *engine) planRestore(ctx context.Context, step scenario.Step) (recovery.Plan, error) {
+// stopForRecovery stops the old cluster. For a replay, it then applies the members' WALs to the backup.
+func (e *engine) stopForRecovery(ctx context.Context, method recovery.Route) (err error) {
 	h := e.history
 	d := h.drill
 	rec := &h.recovery
-	h.backup = e.backups[step.Backup]
-	rec.Source = h.backup.source
-	if err := d.createBackupDir(); err != nil {
-		return recovery.Plan{}, err
+	// Only the methods that use the members' files need a graceful shutdown, which can take seconds while a leader looks for a successor.
+	stopped := &Outage{Outage: &faults.Outage{}, cluster: e.cluster}
+	if method == recovery.RouteForce || method == recovery.RouteReplay {
+		stopped.Survivors = rec.Outage.remains().survivors
 	}
-	if step.Method == recovery.RouteReplay {
-		// The WAL of a member that joined later does not reach back to the backup.
-		rec.inWALs.all = !h.membershipChanged && len(e.state.WithWAL()) >= harness.QuorumOf(e.cluster.Size())
-		if err := d.replayWALs(ctx, rec); err != nil {
-			return recovery.Plan{}, err
-		}
+	if err := d.createBackupDir(); err != nil {
+		return err
+	}
+	if method != recovery.RouteReplay {
+		rec.Down, err = d.StopAll(ctx, stopped)
+	} else if err = d.stopAndReplay(ctx, rec, stopped); err == nil {
 		h.backup = namedBackup{source: rec.Source, taken: verify.Taken{At: h.backup.taken.At}, history: h}
 	}
+	return err
+}
+
+// planRestore plans to restore the history's backup.
+func (e *engine) planRestore(ctx context.Context, step scenario.Step) (recovery.Plan, error) {
+	d := e.history.drill
+	rec := &e.history.recovery
+	rec.Down.Flushed = e.history.backup.flushed // a shutdown after the backup was taken does not affect it
 	if err := artifacts.WriteJSON(d.folder.Source(), rec.Source); err != nil {
 		return recovery.Plan{}, err
 	}
@@ -202,9 +192,7 @@ func (e *engine) planRestore(ctx context.Context, step scenario.Step) (recovery.
 		newPlan = recovery.NewSeedPlan
 	}
 	opts = append(opts, recovery.WithSeats(seats...), recovery.WithBump(step.Bump))
-	plan, err := d.savePlan(newPlan(rec.Source, rec.Down.Layout(), identity.FreshToken(), opts...))
-	plan.Warnings = slices.Concat(plan.Warnings, rec.replayWarnings)
-	return plan, err
+	return d.savePlan(newPlan(rec.Source, rec.Down.Layout(), identity.FreshToken(), opts...))
 }
 
 // verifyRestore is like Drill.Verify for a history. It compares the backup with the ledger of the history in which it was taken.
@@ -212,14 +200,10 @@ func (h *scenarioHistory) verifyRestore(ctx context.Context) (verify.Verdict, er
 	d := h.drill
 	rec := h.recovery
 	origin := h.backup.history
-	evidence := rec.evidence(spec.RequiredForHistory(d.spec, rec.Plan), rec.identityAfterOutage())
-	evidence.Outage = rec.Outage.evidence()
+	d.required = spec.RequiredForHistory(d.spec, rec.Plan)
+	evidence := d.outageRestoreEvidence(rec)
 	evidence.Source.Taken = h.backup.taken
 	evidence.Base = origin.base
-	evidence.Demands = verify.Demands{QuorumLoss: rec.Outage.LostQuorum(), NoLoss: rec.inWALs.all}
-	if !evidence.Demands.QuorumLoss {
-		evidence.Required = evidence.Required.Waive(verify.QuorumKept, verify.CheckOutage)
-	}
 	for n := origin.drill.history; origin != h && n <= d.history; n++ {
 		evidence.Ledgers = append(evidence.Ledgers, n)
 	}

@@ -3,10 +3,10 @@ package drill
 import (
 	"context"
 	"errors"
-	"math"
 	"sync"
 	"time"
 
+	"github.com/etcd-drill/etcd-drill/faults"
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/admin"
 	"github.com/etcd-drill/etcd-drill/internal/collect"
@@ -116,7 +116,6 @@ func (e *engine) send(ctx context.Context, name string) error {
 		return e.blameIfHung(ctx, e.fillLog(ctx, via))
 	}
 	h.hasUncheckedRequests = true
-	h.membershipChanged = h.membershipChanged || scenario.SubjectOf(name) == "learner"
 	if err := h.requests.Send(ctx, name, via); err != nil {
 		return e.blameIfHung(ctx, err)
 	}
@@ -130,23 +129,13 @@ func (e *engine) fillLog(ctx context.Context, via *harness.Member) error {
 	return request.FillLog(ctx, via, d.spec.MaxLogEntries(d.originalEtcd.Version), isConnected)
 }
 
-// tickInterval is the pause between the entries of provideTraffic.
-const tickInterval = 5 * time.Millisecond
-
-// provideTraffic gives a fault the Raft entries without which it has no effect, until stop is called. While the writers are paused, these
-// entries change nothing.
-func (e *engine) provideTraffic(ctx context.Context, via *harness.Member) (stop func()) {
+// provideTraffic gives a fault the Raft entries without which it has no effect, until stop is called.
+func (e *engine) provideTraffic(ctx context.Context, traits faults.Traits, via *harness.Member) (stop func()) {
 	h := e.history
-	if h.resumeWriters == nil {
+	if hasWriters := e.app == nil && h.resumeWriters == nil; hasWriters && traits.ComesBack {
 		return h.workload.running.Rush()
 	}
-	ctx, cancel := context.WithCancel(ctx)
-	var wg sync.WaitGroup
-	wg.Go(func() { _ = request.Tick(ctx, via, math.MaxInt, tickInterval) }) // the fault may block or fail them
-	return func() {
-		cancel()
-		wg.Wait()
-	}
+	return tickFor(ctx, traits, []*harness.Member{via})
 }
 
 // requestDuration is about how long etcd takes to commit and apply one request.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"sync"
 
 	"golang.org/x/sync/errgroup"
@@ -199,6 +198,7 @@ func (r Recovery) evidence(required verify.Required, ids verify.Identity) verify
 		Disarmed: r.Restored.Disarmed,
 		Source:   collect.SourceOf(r.Plan),
 		Runbook:  r.runbook,
+		Use:      r.probes,
 	}
 	if evidence.Members == r.Restored.Size() { // otherwise members are missing, and their IDs are unknown
 		evidence.Roster = collect.ExpectedMembers(r.Restored.Cluster)
@@ -209,21 +209,10 @@ func (r Recovery) evidence(required verify.Required, ids verify.Identity) verify
 	return evidence
 }
 
-// outageRestoreEvidence returns the initial evidence for a restore that followed an outage under load. Its Demands ensure that the
-// drill really tested a disaster: the run is inconclusive unless writes were in flight during the outage and, if the backup was taken
-// before the fault, at least one write was lost.
+// outageRestoreEvidence returns the initial evidence for a restore that followed an outage.
 func (d *Drill) outageRestoreEvidence(r Recovery) verify.Evidence {
 	evidence := r.evidence(d.required, r.identityAfterOutage())
-	evidence.Outage = r.Outage.evidence()
-	mayKeepLaterWrites := d.policy.externalRecovery || d.spec.Route == recovery.RouteReplay
-	evidence.Demands = verify.Demands{
-		QuorumLoss:     true,
-		UnknownEntries: d.ledgerOrLast(r.Ledger).wasRunningDuring(r.Outage) && d.spec.Workload != Idle,
-		Unflushed:      r.Source.Kind == recovery.DBCopy && !slices.Contains(r.Down.Flushed, r.Source.Member),
-		LostWrites:     r.Source.Kind == recovery.SavedSnapshot && d.spec.Backup == Before && !mayKeepLaterWrites,
-		NoLoss:         r.inWALs.all,
-		KeptThrough:    r.inWALs.revision,
-	}
+	d.circumstancesOfRestore(r).addTo(&evidence)
 	return evidence
 }
 
@@ -274,11 +263,6 @@ func (d *Drill) ledgerOrLast(given Ledger) Ledger {
 		return d.loads[n-1].ledger
 	}
 	return given
-}
-
-// wasRunningDuring reports whether the workload was running when the fault was injected. A test suite may stop it earlier on purpose.
-func (l Ledger) wasRunningDuring(outage *Outage) bool {
-	return l.stoppedAt.IsZero() || !l.stoppedAt.Before(outage.SignalAt)
 }
 
 // evidence returns the outage in its stored form.

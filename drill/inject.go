@@ -18,8 +18,12 @@ type Outage struct {
 	*faults.Outage
 	cluster   *harness.Cluster
 	savedData *oldData // a copy of one data directory for the fencing check, or nil
-	combined  bool     // the outage is the result of several faults, and savedData is the only candidate for the fencing check
+	// leftBySteps is what a scenario's steps have left of the cluster. It is nil if the outage is the result of a single fault.
+	leftBySteps *remains
 }
+
+// isFromSteps reports whether the outage is part of a scenario, and may be the result of several faults.
+func (o *Outage) isFromSteps() bool { return o.leftBySteps != nil }
 
 // members returns the named victims or survivors, in the same order.
 func (o *Outage) members(names []string) (members []*harness.Member) {

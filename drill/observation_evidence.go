@@ -54,7 +54,7 @@ func (o *Observation) readRecovered(ctx context.Context, result *conclusion, fin
 		Canary:   verify.Canary{Key: ledger.Key(readiness.CanaryKey(o.runID)), Acknowledged: true, Revision: state.First.Revision},
 		Identity: o.identity(state.Reference.List, state.Replaced),
 		Origin:   &verify.Origin{Shared: true, MinRevision: o.oldCluster.Revision},
-		Demands:  verify.Demands{NoLoss: !state.Replaced},
+		Demands:  circumstances{kept: keptWrites{all: !state.Replaced}}.demands(),
 	}
 	// If the members have diverged, or if this attempt is final, continue: the verdict reports the members that lack the first write.
 	evidence.Canary.SeenBy, err = readiness.WaitReplicated(collecting(ctx, "first write"), cluster, evidence.Canary, confirmTimeout)

@@ -1,12 +1,9 @@
 package drill
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"os"
 
-	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/recovery"
@@ -64,25 +61,4 @@ func (d *Drill) savePlan(plan recovery.Plan, err error) (recovery.Plan, error) {
 		return recovery.Plan{}, fmt.Errorf("write plan: %w", err)
 	}
 	return plan, d.events.Emit(EventPlanned, "%s, cluster %s", plan.Route, plan.ClusterID)
-}
-
-// BestSurvivor returns the survivor with the highest applied revision.
-func (d *Drill) BestSurvivor(ctx context.Context, outage *Outage) (*harness.Member, error) {
-	survivors := outage.members(outage.Survivors)
-	if len(survivors) == 0 {
-		return nil, errors.New("choose survivor: no member survived the outage")
-	}
-	var best *harness.Member
-	var highest int64
-	for _, m := range survivors {
-		revision, err := m.Revision(ctx)
-		if err != nil {
-			return nil, fmt.Errorf("choose survivor: %w", err)
-		}
-		if best == nil || revision > highest {
-			best = m
-			highest = revision
-		}
-	}
-	return best, nil
 }

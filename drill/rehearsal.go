@@ -1,6 +1,7 @@
 package drill
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strconv"
@@ -141,18 +142,9 @@ func (r *rehearsal) restoreFromBackup(ctx context.Context) (err error) {
 	if rec.Ledger, err = r.workload.Stop(ctx); err != nil {
 		return err
 	}
-	replays := d.spec.Route == recovery.RouteReplay
-	if replays {
-		if rec.inWALs, err = d.expectedInWALs(ctx, rec.Outage); err != nil {
-			return err
-		}
-	}
-	if rec.Down, err = d.StopAll(ctx, rec.Outage); err != nil {
-		return err
-	}
-	if replays {
-		err = d.replayWALs(ctx, rec)
-	} else if d.spec.Source == recovery.DBCopy {
+	if d.spec.Route == recovery.RouteReplay {
+		err = d.stopAndReplay(ctx, rec, rec.Outage)
+	} else if rec.Down, err = d.StopAll(ctx, rec.Outage); err == nil && d.spec.Source == recovery.DBCopy {
 		rec.Source, err = d.CopyDB(ctx, rec.Down, rec.Outage)
 	}
 	if err != nil {
@@ -173,10 +165,6 @@ func (r *rehearsal) restoreFromBackup(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	rec.Plan.Warnings = append(rec.Plan.Warnings, rec.replayWarnings...)
-	if rec.Outage.Traits().Damages {
-		rec.Plan.Warnings = append(rec.Plan.Warnings, rec.Source.OtherWarnings()...)
-	}
 	if rec.Restored, err = d.followChecked(ctx, rec.Plan, rec.Down.Cluster); err != nil {
 		return fmt.Errorf("recover: %w", err)
 	}
@@ -189,7 +177,6 @@ func (s *runState) restoreStopped(ctx context.Context) (err error) {
 	if rec.Plan, err = s.drill.Plan(rec.Source, rec.Down, identity.FreshToken()); err != nil {
 		return err
 	}
-	rec.Plan.Warnings = append(rec.Plan.Warnings, rec.replayWarnings...)
 	if rec.Restored, err = s.drill.Follow(ctx, rec.Plan, rec.Down.Cluster); err != nil {
 		return fmt.Errorf("recover: %w", err)
 	}
@@ -220,10 +207,8 @@ func (r *rehearsal) forceNewCluster(ctx context.Context) error {
 // replaceMembers replaces the failed minority. The workload keeps running, because the cluster must keep its quorum throughout.
 func (r *rehearsal) replaceMembers(ctx context.Context) (err error) {
 	rec := &r.recovery
-	if strict, parseErr := strconv.ParseBool(r.drill.spec.EtcdFlag("strict-reconfig-check")); strict || parseErr != nil { // on by default
-		if rec.probes, err = admin.TryUnsafeAdd(ctx, rec.Outage.cluster, rec.Outage.Survivors); err != nil {
-			return err
-		}
+	if err := r.tryUnsafeAdd(ctx, rec.Outage.cluster, rec.Outage.Survivors); err != nil {
+		return err
 	}
 	if rec.Plan, err = r.drill.PlanReplace(rec.Outage); err != nil {
 		return err
@@ -232,6 +217,20 @@ func (r *rehearsal) replaceMembers(ctx context.Context) (err error) {
 		return err
 	}
 	return r.finishWorkload(ctx)
+}
+
+// tryUnsafeAdd checks that the survivors reject a new member before the failed ones have been removed, unless etcd's flags allow that.
+func (s *runState) tryUnsafeAdd(ctx context.Context, cluster *harness.Cluster, survivors []string) error {
+	if strict, err := strconv.ParseBool(s.drill.spec.EtcdFlag("strict-reconfig-check")); err == nil && !strict { // on by default
+		return nil
+	}
+	result, err := admin.TryUnsafeAdd(ctx, cluster, survivors)
+	if earlier := s.recovery.probes; earlier != nil && result != nil {
+		result.Done = nil // it is the same probe
+		result = earlier.And(*result)
+	}
+	s.recovery.probes = cmp.Or(result, s.recovery.probes)
+	return err
 }
 
 // restartMembers restarts the victims on their own data.

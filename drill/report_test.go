@@ -57,7 +57,8 @@ func TestKeptData(t *testing.T) {
 func TestSkippedHashIsNotReportedAsChecked(t *testing.T) {
 	for _, skip := range []bool{false, true} {
 		plan := recovery.Plan{Route: recovery.RouteRestore, Source: recovery.Source{Kind: recovery.SavedSnapshot}, SkipHashCheck: skip}
-		if got := planReport(plan).HashChecked; got == skip {
+		plan.ClusterID = 1
+		if got := (Recovery{Plan: plan}).planReport().HashChecked; got == skip {
 			t.Errorf("with SkipHashCheck %t: got HashChecked %t", skip, got)
 		}
 	}

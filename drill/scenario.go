@@ -8,6 +8,7 @@ import (
 	"os"
 	"slices"
 
+	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/collect"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/scenario"
@@ -89,11 +90,13 @@ func (s *scenarioRun) report(runErr error) Report {
 	out := s.newReport(runErr)
 	out.Spec = report.Spec{Members: d.spec.Members, Keys: d.spec.Keys, ValueSizeBytes: d.spec.ValueBytes, Workers: d.spec.Workers}
 	out.Title = cmp.Or(s.title, out.Title)
-	out.Phases = []report.Phase{}
+	out.Phases = slices.DeleteFunc(out.Phases, func(p report.Phase) bool { return p.Name != report.PhaseStart }) // the histories have the rest
 	out.RTO = report.RTO{}
 	out.Scenario = &report.Scenario{File: d.spec.ScenarioFile, Steps: []report.ScenarioStep{}}
 	if s.engine != nil {
-		s.engine.describe(&out)
+		if err := s.engine.describe(&out); err != nil {
+			out.Failure = errors.Join(runErr, err).Error()
+		}
 	}
 	if d.spec.App != nil {
 		s.script.describe(&out)
@@ -106,8 +109,9 @@ func (s *scenarioRun) report(runErr error) Report {
 
 func (s *scenarioRun) hasFinished() bool { return s.engine != nil && s.engine.finished }
 
-// describe adds the steps, the slowest recovery and the last plan to a report.
-func (e *engine) describe(out *Report) {
+// describe adds the steps, the histories and the slowest recovery to a report.
+func (e *engine) describe(out *Report) error {
+	err := e.describeHistories(out)
 	out.Scenario.Steps = append(out.Scenario.Steps, e.story...)
 	if e.app != nil {
 		withoutWorkload(out)
@@ -124,25 +128,44 @@ func (e *engine) describe(out *Report) {
 			out.RTO = recovered.RTO
 			out.Outage = new(e.outages[i])
 		}
-		if recovered.Plan != nil && (recovered.Plan.SourceSHA256 != "" || out.Plan == nil) {
-			out.Plan = recovered.Plan
-			out.Digests.Database = recovered.Plan.SourceSHA256
-		}
 	}
-	if e.loss != nil { // the run has stopped during an outage, which may have lasted longer than any other
-		out.RTO = report.RTO{SignalAt: e.loss.since}
-		out.Outage = new(e.outage(nil).evidence())
+	if ongoing := e.unrecovered(); ongoing != nil { // the run has stopped during an outage, which may have lasted longer than any other
+		out.RTO = report.RTO{SignalAt: ongoing.since}
+		out.Outage = new(ongoing.evidence())
 	}
 	if e.original == nil {
-		return
+		return err
 	}
 	out.Identity.OldCluster = e.original.ID()
 	out.Identity.OldMembers = collect.IDsByName(e.original)
-	if e.finished { // every member has been verified to have these IDs
-		out.Identity.NewCluster = e.cluster.ID()
-		out.Identity.NewMembers = collect.IDsByName(e.cluster)
+	if !e.finished { // the last history whose members were read may not be the last one
+		out.Identity.NewCluster = 0
+		out.Identity.NewMembers = nil
 	}
 	if size := e.cluster.Size(); size != out.Spec.Members {
 		out.Spec.RestoreMembers = size
 	}
+	return err
+}
+
+// describeHistories adds each history to a report as a rehearsal adds itself, so that the report has all phases, the last fencing check,
+// and the plan of the last restore. The plan of a forced cluster is shown only if there was no restore.
+func (e *engine) describeHistories(out *Report) error {
+	var errs []error
+	for _, h := range e.histories {
+		out.Phases = append(out.Phases, h.drill.events.Durations(artifacts.Phases())...)
+		if h.recovery.Plan.Route.NeedsSource() {
+			out.Digests = report.Digests{}
+			out.Spec.BumpRevision = h.recovery.Plan.BumpRevision
+		}
+		if out.Digests.Database == "" {
+			h.describeRecovery(out)
+		}
+		if h.verdict.Outcome != "" {
+			errs = append(errs, h.drill.addStoredEvidence(out))
+		}
+	}
+	out.Phases = append(out.Phases, e.healings...)
+	slices.SortStableFunc(out.Phases, func(a, b report.Phase) int { return a.StartedAt.Compare(b.StartedAt) })
+	return errors.Join(errs...)
 }

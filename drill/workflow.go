@@ -69,8 +69,8 @@ type policy struct {
 	compressEvidence bool
 	// noReaders is set if the workload only writes.
 	noReaders bool
-	// dryCanary is set if the first write after a recovery must change no key.
-	dryCanary bool
+	// ownWorkload is set if the user's application replaces the workload. The first write after a recovery then changes no key.
+	ownWorkload bool
 }
 
 func policyFor(s Spec) policy {

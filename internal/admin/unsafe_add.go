@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -11,6 +12,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/collect"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+	"github.com/etcd-drill/etcd-drill/internal/sys/metrics"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
@@ -42,6 +44,7 @@ func tryUnsafeAddVia(ctx context.Context, cluster *harness.Cluster, name string,
 	if err != nil {
 		return nil, err
 	}
+	awaitDisconnected(ctx, m, cluster.Access(), available-1)
 	client, err := collect.Dial(ctx, m)
 	if err != nil {
 		return nil, err
@@ -69,4 +72,24 @@ func tryUnsafeAddVia(ctx context.Context, cluster *harness.Cluster, name string,
 		})
 	}
 	return result, nil
+}
+
+// disconnectTimeout is twice the time after which etcd gives up a peer connection that was not closed (rafthttp.DefaultConnReadTimeout).
+const disconnectTimeout = 10 * time.Second
+
+// awaitDisconnected waits until the member is connected to no more than the given number of peers. A member that failed behind a partition
+// could not close its connections. After disconnectTimeout, a correct etcd has noticed the failure whatever its metrics show.
+func awaitDisconnected(ctx context.Context, m *harness.Member, access harness.Access, peers int) {
+	condition := await.Condition{Name: m.Name() + " to notice the failure", Timeout: disconnectTimeout}
+	_ = await.Until(ctx, condition, func(ctx context.Context) error { // the request that follows reports a member that does not respond
+		endpoint, err := m.Endpoint(ctx)
+		if err != nil {
+			return err
+		}
+		sample, err := metrics.Read(ctx, endpoint.Client, access.To(m.Name()).TLS)
+		if connected := len(metrics.Peers(sample, m.ID())); err == nil && connected > peers {
+			err = fmt.Errorf("connected to %d peers", connected)
+		}
+		return err
+	})
 }

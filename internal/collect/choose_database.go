@@ -22,15 +22,15 @@ type candidate struct {
 
 // ChooseDatabase returns the member whose database should be restored, and the names of the members whose databases are corrupt. Like an
 // operator, it examines only the databases and does not know which disks failed. If two databases pass their checks but contain different
-// values, it returns a *DatabasesDifferError, because neither can be shown to be right.
-func (r Reader) ChooseDatabase(ctx context.Context, cluster *harness.Cluster) (best *harness.Member, corrupt []string, err error) {
+// values, it returns a *DatabasesDifferError, because neither can be shown to be right. It is an error if all databases are corrupt.
+func (r Reader) ChooseDatabase(ctx context.Context, members []*harness.Member) (best *harness.Member, corrupt []string, err error) {
 	dir := filepath.Join(r.TempDir, "databases")
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		return nil, nil, fmt.Errorf("compare databases: %w", err)
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	var intact []candidate
-	for _, m := range cluster.Members() {
+	for _, m := range members {
 		path := filepath.Join(dir, m.Name())
 		if err := fetch.Copy(ctx, m.Disk(), path); err != nil {
 			return nil, nil, fmt.Errorf("compare databases: %w", err)
@@ -47,7 +47,7 @@ func (r Reader) ChooseDatabase(ctx context.Context, cluster *harness.Cluster) (b
 		}
 	}
 	if len(intact) == 0 {
-		return nil, nil, errors.New("all member databases are corrupt. Use --recovery snapshot-before to restore a snapshot instead")
+		return nil, corrupt, errors.New("all member databases are corrupt. Use --recovery snapshot-before to restore a snapshot instead")
 	}
 	slices.SortStableFunc(intact, func(a, b candidate) int { return recovery.Better(a.Source, b.Source) })
 	for _, other := range intact[1:] {

@@ -77,7 +77,13 @@ func (s *simulation) run(steps []Step) (int, error) {
 func (s *simulation) do(step Step) ([]Step, error) {
 	steps, err := s.state.Expand(step, Chooser{
 		Random: s.random,
-		Newest: func(candidates []string) (string, error) { return oneOf(s.random, candidates...), nil },
+		Newest: func(candidates []string) (string, error) {
+			responding := slices.DeleteFunc(slices.Clone(candidates), func(name string) bool { return !s.state.member(name).responds() })
+			if len(responding) == 0 { // which member's files are used makes no later step impossible
+				return candidates[0], nil
+			}
+			return oneOf(s.random, responding...), nil
+		},
 		Leader: func(candidates []string) (string, error) {
 			if slices.Contains(candidates, s.leader) {
 				return s.leader, nil

@@ -194,8 +194,8 @@ func (s *State) backupSource(step Step, choose Chooser) ([]string, error) {
 	return s.newest(step.Target, choose, member.unfitToCopy)
 }
 
-// newest returns the member with the highest revision among those that the target selects, or among all. If none of them responds, it
-// returns the first.
+// newest returns the member with the highest revision among those that the target selects, or among all. As in a rehearsal, it considers
+// only the responding members if one of them has followed the last leader.
 func (s *State) newest(target Target, choose Chooser, unfit func(member) string) ([]string, error) {
 	if target == nil {
 		target = Everyone()
@@ -204,11 +204,14 @@ func (s *State) newest(target Target, choose Chooser, unfit func(member) string)
 	if err != nil {
 		return nil, err
 	}
-	responding := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !s.member(name).responds() })
-	if len(names) == 1 || len(responding) == 0 {
-		return names[:1], nil
+	if len(names) == 1 {
+		return names, nil
 	}
-	name, err := choose.Newest(responding)
+	responding := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !s.member(name).responds() })
+	if slices.ContainsFunc(responding, func(name string) bool { return !s.member(name).leftBehind }) {
+		names = responding
+	}
+	name, err := choose.Newest(names)
 	return []string{name}, err
 }
 

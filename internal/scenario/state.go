@@ -33,6 +33,10 @@ type member struct {
 	starting bool
 	// outdated is set from a change of the membership that it has missed until it is in sync.
 	outdated bool
+	// flushed is set while it is down after a graceful shutdown.
+	flushed bool
+	// leftBehind is set if it did not follow the leader when the cluster last had one.
+	leftBehind bool
 }
 
 // backup describes a backup that a step has taken.
@@ -149,6 +153,9 @@ func (s *State) WithData() []string { return s.names(func(m member) bool { retur
 // WithWAL returns the members whose WAL is intact.
 func (s *State) WithWAL() []string { return s.names(member.hasWAL) }
 
+// Flushed returns the members that are down after a graceful shutdown.
+func (s *State) Flushed() []string { return s.names(func(m member) bool { return m.flushed }) }
+
 // SeparatedFrom returns the members with which the named member must exchange no packets.
 func (s *State) SeparatedFrom(name string) []string {
 	return s.names(func(m member) bool { return s.separated(name, m.name) })
@@ -225,6 +232,7 @@ func (m *member) inject(fault faults.Traits) {
 		return
 	}
 	m.down = true
+	m.flushed = fault.Flushes
 	m.faults = nil // they end with the process
 	if fault.Destroys {
 		m.loss = &fault
@@ -238,6 +246,7 @@ func (s *State) heal(names []string) {
 		m.faults = nil
 		if m.down && m.loss == nil {
 			m.down = false
+			m.flushed = false
 			m.starting = true
 		}
 	}
@@ -274,6 +283,7 @@ func (s *State) changeMembership(step Step) {
 // Settle updates which members are in sync, and returns those that have to catch up for that. A member with a cut link is never counted on,
 // because the leader may be at the other end.
 func (s *State) Settle() (catchingUp []string) {
+	mayHaveLeader := s.Quorum() != Lost
 	for i := range s.members {
 		m := &s.members[i]
 		follows := s.reachesMajority(*m) && !inGroup(s.cuts, m.name)
@@ -283,6 +293,9 @@ func (s *State) Settle() (catchingUp []string) {
 			m.outdated = false
 		}
 		m.inSync = follows
+		if mayHaveLeader {
+			m.leftBehind = !follows
+		}
 	}
 	return catchingUp
 }

@@ -72,7 +72,7 @@ type Chooser struct {
 	Random *rand.Rand
 	// Leader returns the member that leads the cluster, which is one of the candidates.
 	Leader func(candidates []string) (string, error)
-	// Newest returns the candidate with the highest revision.
+	// Newest returns the candidate with the highest revision. The candidates need not respond.
 	Newest func(candidates []string) (string, error)
 }
 

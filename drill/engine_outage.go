@@ -1,0 +1,152 @@
+package drill
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"sync/atomic"
+	"time"
+
+	"github.com/etcd-drill/etcd-drill/faults"
+	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/readiness"
+	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/scenario"
+	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+)
+
+// This file follows a scenario's outages, from the fault that costs quorum to the first write that a client could make.
+
+// quorumLoss is a period in which the faults in effect rule out quorum.
+type quorumLoss struct {
+	cause   scenario.Step // the elementary step that cost quorum
+	since   time.Time
+	waited  time.Duration // the time since then that does not count toward the recovery
+	isTimed bool          // a wait step has specified how long the outage lasts
+
+	proof     faults.Proof // zero until the loss has been observed
+	survivors []string     // the members that were observed
+}
+
+// start returns the time from which the recovery is measured.
+func (l *quorumLoss) start() time.Time { return l.since.Add(l.waited) }
+
+// outage describes the loss, which is nil if the cluster kept its quorum. saved is data for the fencing check that no member has any more.
+func (l *quorumLoss) outage(cluster *harness.Cluster, left remains, saved *oldData) *Outage {
+	described := &faults.Outage{}
+	if l != nil {
+		described = &faults.Outage{
+			Fault:     string(scenario.Partition), // a cut is a partial one
+			Target:    faults.All,                 // the evidence then demands a loss of quorum
+			Victims:   l.cause.Target,
+			Survivors: l.survivors,
+			SignalAt:  l.since,
+			Proof:     l.proof,
+		}
+		if l.cause.Verb == scenario.Inject {
+			described.Fault = l.cause.Fault.Name()
+		}
+	}
+	return &Outage{Outage: described, cluster: cluster, savedData: saved, leftBySteps: &left}
+}
+
+// evidence returns the loss in its stored form.
+func (l *quorumLoss) evidence() verify.Outage { return l.outage(nil, remains{}, nil).evidence() }
+
+// outage describes the current cluster's loss of quorum, if any, and what the steps have left of the cluster.
+func (e *engine) outage() *Outage {
+	left := remains{
+		survivors: without(e.state.Responding(), e.state.Degraded()),
+		flushed:   e.state.Flushed(),
+		withData:  e.state.WithData(),
+		withWAL:   e.state.WithWAL(),
+	}
+	return e.loss.outage(e.cluster, left, e.history.setAside)
+}
+
+// unrecovered returns the loss of quorum since which the cluster has accepted no write, or nil if there is none.
+func (e *engine) unrecovered() *quorumLoss { return cmp.Or(e.rejecting, e.loss) }
+
+// excludeFromRecovery deducts the time of a step from the current outage, if any.
+func (e *engine) excludeFromRecovery(length time.Duration) {
+	if ongoing := e.unrecovered(); ongoing != nil {
+		ongoing.waited += length
+	}
+}
+
+// endsUnobservedLoss reports whether an elementary step heals a loss of quorum that must be observed first, as every recovery in a
+// rehearsal does. The observation takes seconds, so it must not prolong an outage whose length the scenario has specified.
+func (e *engine) endsUnobservedLoss(step scenario.Step) bool {
+	if step.Verb != scenario.Heal || e.loss == nil || e.loss.proof.Lost || e.loss.isTimed {
+		return false
+	}
+	healed := e.state.Clone()
+	healed.Apply(step)
+	return healed.Quorum() != scenario.Lost
+}
+
+// wait runs a wait step. Its time does not count toward a recovery, except for the time in which it observes a loss of quorum. If the step
+// is too short for that observation, none of its time counts.
+func (e *engine) wait(ctx context.Context, length time.Duration) error {
+	end := time.Now().Add(length)
+	if e.loss != nil && !e.loss.proof.Lost {
+		e.loss.isTimed = true
+		observeCtx, cancel := context.WithDeadline(ctx, end)
+		defer cancel()
+		if err := e.expectNoQuorum(observeCtx); err == nil {
+			length = max(time.Until(end), 0)
+		} else if await.Err(observeCtx) == nil {
+			return err
+		}
+	}
+	e.excludeFromRecovery(length)
+	return await.Pause(ctx, time.Until(end))
+}
+
+// followQuorum notes whether an elementary step that started at the given time has cost quorum, or has ended an outage. state says
+// whether etcd must succeed.
+func (e *engine) followQuorum(ctx context.Context, step scenario.Step, state *scenario.State, startedAt time.Time) error {
+	if e.state.Quorum() == scenario.Lost {
+		e.loss = cmp.Or(e.loss, &quorumLoss{cause: step, since: startedAt})
+		return nil
+	}
+	ongoing := e.unrecovered()
+	if ongoing == nil {
+		return nil
+	}
+	var accepted atomic.Bool
+	err := e.awaitCommit(ctx, state, func(ctx context.Context, m *harness.Member) error {
+		err := readiness.PutNothing(ctx, m)
+		if err == nil {
+			accepted.Store(true)
+		}
+		if errors.Is(err, readiness.ErrAlarm) {
+			return nil
+		}
+		return err
+	})
+	if err == nil {
+		e.loss = nil
+		e.rejecting = ongoing
+	}
+	if err != nil || accepted.Load() {
+		e.recordHealing(ongoing, startedAt, err == nil)
+	}
+	return err
+}
+
+// recordHealing records the current step, which started at the given time, as the recovery from a loss of quorum.
+func (e *engine) recordHealing(loss *quorumLoss, startedAt time.Time, isComplete bool) {
+	parts := []report.TimedStep{{Name: report.PartDetect, From: loss.start(), To: startedAt}}
+	e.healings = append(e.healings, report.Phase{Name: report.PhaseDisaster, StartedAt: loss.since, Duration: startedAt.Sub(loss.since)})
+	if isComplete {
+		parts = append(parts, report.TimedStep{Name: report.PartFirstWrite, From: startedAt, To: time.Now()})
+		e.healings = append(e.healings, report.Phase{Name: report.PhaseRecover, StartedAt: startedAt, Duration: time.Since(startedAt)})
+		e.rejecting = nil
+	}
+	recovered := &report.ScenarioRecovery{QuorumLost: true, RTO: report.NewRTO(loss.start(), parts)}
+	recovered.RTO.SignalAt = loss.since
+	e.step().Recovery = recovered
+	e.outages[len(e.story)-1] = loss.evidence()
+}

@@ -1,0 +1,135 @@
+package drill_test
+
+import (
+	"context"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/etcd-drill/etcd-drill/drill"
+	"github.com/etcd-drill/etcd-drill/faults"
+	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/artifacts"
+	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/sys/etcdtest"
+	"github.com/etcd-drill/etcd-drill/recovery"
+)
+
+// scenarioSpec returns a small spec with the given steps, which are separated by semicolons. Without steps, it is a rehearsal's.
+func scenarioSpec(members int, steps string) drill.Spec {
+	s := drill.DefaultSpec()
+	s.Members = members
+	s.Keys = 20
+	s.Workers = 4
+	if steps != "" {
+		s.Scenario = "steps:\n- " + strings.ReplaceAll(steps, "; ", "\n- ")
+	}
+	return s
+}
+
+func scenarioOptions(t *testing.T) drill.Options {
+	opts := testOptions(t)
+	opts.Verify = nil
+	return opts
+}
+
+func mustPass(t *testing.T, s drill.Spec, opts drill.Options) drill.Report {
+	t.Helper()
+	result, err := drill.Rehearse(t.Context(), s, opts)
+	if err != nil || result.Result() != report.Passed {
+		t.Fatalf("%s did not pass: %v: %+v", result.Title, err, result.Verdict.Findings)
+	}
+	return result
+}
+
+func TestScenarioChoosesTheNewestOfMembersThatAreDown(t *testing.T) {
+	etcdtest.SkipIfShort(t)
+	t.Parallel()
+	const steps = "stop: m1; writes: 100; wait: 1s; kill: all; copy-db: a; recover: force-new-cluster"
+	result := mustPass(t, scenarioSpec(3, steps), scenarioOptions(t))
+	for _, step := range result.Scenario.Steps[4:6] {
+		if len(step.Members) != 1 || step.Members[0] == "m1" {
+			t.Errorf("%s chose %v, but m1 lacks 100 writes", step.Text, step.Members)
+		}
+	}
+}
+
+func TestScenarioReplayMustKeepWhatAStoppedMemberHad(t *testing.T) {
+	etcdtest.SkipIfShort(t)
+	t.Parallel()
+	opts := scenarioOptions(t)
+	result := mustPass(t, scenarioSpec(3, "backup: a; writes: 100; stop: all; wipe: [m1, m2]; recover: replay"), opts)
+	demands := readEvidence(t, artifacts.Folder(opts.Folder).ScenarioHistory(1)).Demands
+	if replayed := result.Scenario.Recoveries()[0].RestorePoint; !demands.NoLoss && demands.KeptThrough != replayed {
+		t.Errorf("got %+v; want the writes up to revision %d to be demanded", demands, replayed)
+	}
+}
+
+func TestScenarioRecoversWhenAnAlarmIsDisarmed(t *testing.T) {
+	etcdtest.SkipIfShort(t)
+	t.Parallel()
+	const steps = "request: alarm-nospace; kill: all; heal: all; kill: all; heal: all; request: alarm-disarm"
+	result := mustPass(t, scenarioSpec(1, steps), scenarioOptions(t))
+	ran := result.Scenario.Steps
+	if first := slices.IndexFunc(ran, func(step report.ScenarioStep) bool { return step.Recovery != nil }); first != 5 {
+		t.Fatalf("step %d recovered the cluster; want step 6", first+1)
+	}
+	if rejected := ran[5].StartedAt.Sub(ran[2].StartedAt); result.RTO.Total < rejected {
+		t.Errorf("got a recovery time of %s, but writes were rejected for %s", result.RTO.Total, rejected)
+	}
+}
+
+func TestScenarioDoesNotProlongAShortOutage(t *testing.T) {
+	etcdtest.SkipIfShort(t)
+	t.Parallel()
+	opts := scenarioOptions(t)
+	mustPass(t, scenarioSpec(2, "kill: m1; wait: 100ms; heal: all"), opts)
+	if outage := readEvidence(t, artifacts.Folder(opts.Folder).ScenarioHistory(1)).Outage; outage.Observed > 0 {
+		t.Errorf("an outage of 100ms was observed for %s", outage.Observed)
+	}
+}
+
+func TestScenarioDeletesVerifiedData(t *testing.T) {
+	etcdtest.SkipIfShort(t)
+	t.Parallel()
+	opts := scenarioOptions(t)
+	most := 0
+	opts.Notify = func(event drill.Event) {
+		if event.Name == drill.EventRestored {
+			most = max(most, len(must(filepath.Glob(filepath.Join(opts.Folder, "work", "*", "*", "data", "member")))(t)))
+		}
+	}
+	mustPass(t, scenarioSpec(1, "backup: a; wipe: all; restore: a; restore: a"), opts)
+	if most != 2 {
+		t.Errorf("up to %d data directories existed after a restore; want those of the old and the new member", most)
+	}
+}
+
+func TestDiskHangsWhileTheApplicationIsIdle(t *testing.T) {
+	etcdtest.SkipIfShort(t)
+	t.Parallel()
+	flags := scenarioSpec(3, "")
+	flags.Fault = "hang-disk"
+	flags.Lose = faults.Follower
+	flags.Route = recovery.RouteRestart
+	for name, s := range map[string]drill.Spec{"flags": flags, "steps": scenarioSpec(1, "app: change; hang-disk: all; heal: all")} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			opts := scenarioOptions(t)
+			requireFaultyDisks(t.Context(), t, opts)
+			s.App = &drill.App{Name: "test", Timeout: time.Minute}
+			opts.App = func(ctx context.Context, step string, cluster drill.Recovered) error {
+				if step != "change" {
+					return nil
+				}
+				client := must(harness.Dial(cluster.Endpoints[0], harness.Access{Direct: true}))(t)
+				defer client.Close() //nolint:errcheck // the request has completed
+				_, err := client.Put(ctx, "key", "value")
+				return err
+			}
+			mustPass(t, s, opts)
+		})
+	}
+}

@@ -1,0 +1,219 @@
+package drill_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/etcd-drill/etcd-drill/drill"
+	"github.com/etcd-drill/etcd-drill/faults"
+	"github.com/etcd-drill/etcd-drill/internal/artifacts"
+	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/spec"
+	"github.com/etcd-drill/etcd-drill/internal/sys/etcdtest"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+	"github.com/etcd-drill/etcd-drill/recovery"
+)
+
+// disaster is one disaster as flags and as steps.
+type disaster struct {
+	fault string
+	lose  []string
+	steps string
+}
+
+// disasters returns a disaster for each recovery method, by the method's name.
+func disasters() map[string]disaster {
+	quorum := []string{"m1", "m2"}
+	return map[string]disaster{
+		"restart":           {"kill", quorum, "kill: [m1, m2]; recover: restart"},
+		"snapshot-after":    {"kill", quorum, "kill: [m1, m2]; backup: a; restore: a"},
+		"snapshot-before":   {"kill", quorum, "backup: a; writes: 100; kill: [m1, m2]; restore: a"},
+		"db":                {"kill", quorum, "kill: [m1, m2]; expect: no-quorum; stop: m3; copy-db: {name: a, from: m3}; restore: a"},
+		"seed":              {"kill", quorum, "kill: [m1, m2]; backup: a; recover: seed"},
+		"replay":            {"wipe", quorum, "backup: a; writes: 100; wipe: [m1, m2]; recover: replay"},
+		"force-new-cluster": {"kill", quorum, "kill: [m1, m2]; recover: force-new-cluster"},
+		"replace":           {"kill", quorum[:1], "kill: m1; recover: replace"},
+	}
+}
+
+// difference is an intended difference between flags and steps.
+type difference struct {
+	facts   string // a regular expression for the facts that only one side has
+	methods string // a regular expression for the recovery methods; empty for all
+	reason  string
+}
+
+func intendedDifferences() []difference {
+	return []difference{
+		{`demand: UnknownEntries`, "snapshot|db|seed|replay", "a scenario's workload is throttled, so no write need be in flight"},
+		{`demand: LostWrites`, "snapshot-before", "the steps decide whether writes follow the backup"},
+		{`required: invalid-requests`, "", "a scenario's misbehaving clients run only in the crash test"},
+		{`field: scenario`, "", "it lists the steps"},
+		{`field: spec\.route`, "", "a scenario can have any number of recovery methods"},
+		{`field: (plan|identity\.plannedCluster)`, "restart|replace", "these steps change the running cluster, and follow no plan"},
+		{`field: outage\.reason`, "replace", "only an expect step observes that quorum is kept"},
+		{`part: (start|elect|first read|all members agree)`, "restart", "a heal step does not know which members it has to start"},
+		{`phase: (disaster|recover)`, "replace", "a scenario has these phases only if it loses quorum or restores a backup"},
+		{`part: (fetch source|check)`, "snapshot-after|db|seed", "taking a backup is a step of its own, whose time is part of detect"},
+	}
+}
+
+// TestFlagsAndStepsAgree runs each recovery method as flags and as steps, and compares how the two runs were judged and reported.
+func TestFlagsAndStepsAgree(t *testing.T) {
+	etcdtest.SkipIfShort(t)
+	t.Parallel()
+	for _, method := range spec.RecoveryMethods() {
+		t.Run(method.Name, func(t *testing.T) {
+			t.Parallel()
+			d := disasters()[method.Name]
+			flags := scenarioSpec(3, "")
+			flags.Fault = d.fault
+			flags.Lose = faults.Members(d.lose...)
+			asFlags := factsOfRun(t, method.Apply(flags))
+			asSteps := factsOfRun(t, scenarioSpec(3, d.steps))
+			differing := slices.Concat(onlyIn("flags", asFlags, asSteps), onlyIn("steps", asSteps, asFlags))
+			for _, intended := range intendedDifferences() {
+				if !regexp.MustCompile(intended.methods).MatchString(method.Name) {
+					continue
+				}
+				before := len(differing)
+				if differing = slices.DeleteFunc(differing, regexp.MustCompile("^"+intended.facts).MatchString); len(differing) == before {
+					t.Errorf("%q no longer differs, although %s", intended.facts, intended.reason)
+				}
+			}
+			for _, fact := range differing {
+				t.Error(fact)
+			}
+		})
+	}
+}
+
+func TestEveryRecoveryMethodHasSteps(t *testing.T) {
+	routes := recovery.Routes()
+	for _, method := range spec.RecoveryMethods() {
+		if _, found := disasters()[method.Name]; !found {
+			t.Errorf("add %s to disasters", method.Name)
+		}
+		routes = slices.DeleteFunc(routes, func(route recovery.Route) bool { return route == method.Route })
+	}
+	if len(routes) > 0 {
+		t.Errorf("the flags lack %v", routes)
+	}
+}
+
+func TestDemandsAreDerivedInOnePlace(t *testing.T) {
+	setsDemands := regexp.MustCompile(`verify\.Demands\{|\.Demands(\.\w+)? = `)
+	var files []string
+	for _, file := range must(filepath.Glob("*.go"))(t) {
+		if !strings.HasSuffix(file, "_test.go") && setsDemands.Match(must(os.ReadFile(file))(t)) {
+			files = append(files, file)
+		}
+	}
+	if !slices.Equal(files, []string{"demands.go"}) {
+		t.Errorf("the demands are set in %v; want only demands.go", files)
+	}
+}
+
+// onlyIn returns the facts of one side that the other lacks.
+func onlyIn(side string, facts, other map[string]bool) (missing []string) {
+	for _, fact := range slices.Sorted(maps.Keys(facts)) {
+		if !other[fact] {
+			missing = append(missing, fact+" (only as "+side+")")
+		}
+	}
+	return missing
+}
+
+// factsOfRun runs a drill that must pass, and describes everything about it that depends neither on timing nor on the data.
+func factsOfRun(t *testing.T, s drill.Spec) map[string]bool {
+	opts := scenarioOptions(t)
+	result := mustPass(t, s, opts)
+	facts := map[string]bool{}
+	add := func(format string, args ...any) { facts[fmt.Sprintf(format, args...)] = true }
+	dir := artifacts.Folder(opts.Folder)
+	evidence := readEvidence(t, dir)
+	required := evidence.Required
+	if s.Scenario != "" {
+		evidence = readEvidence(t, dir.ScenarioHistory(1))
+		required = slices.Concat(required, evidence.Required)
+	}
+	for field, value := range reflect.ValueOf(evidence.Demands).Fields() {
+		if !value.IsZero() {
+			add("demand: %s", field.Name)
+		}
+	}
+	for _, requirement := range required {
+		add("required: %s %s", requirement.Check, must(json.Marshal(requirement))(t))
+	}
+	if evidence.Use != nil {
+		add("probes: %v", evidence.Use.Done)
+	}
+	if evidence.Fence != nil {
+		add("old member: %s", evidence.Fence.OldMember)
+	}
+	if evidence.Source != nil && evidence.Source.Taken.At.After(evidence.Outage.SignalAt) { // before the fault, all members are equal
+		var source recovery.Source
+		if s.Scenario != "" {
+			dir = dir.ScenarioHistory(1)
+		}
+		if err := artifacts.ReadJSON(dir.Source(), &source); err != nil {
+			t.Fatal(err)
+		}
+		add("backup from: %s", source.Member)
+	}
+	for name, id := range result.Identity.NewMembers {
+		add("%s keeps its ID: %t", name, id == result.Identity.OldMembers[name])
+	}
+	addReportFacts(t, result, add)
+	return facts
+}
+
+// addReportFacts adds the plan, the warnings, the parts of the time and the fields of a report.
+func addReportFacts(t *testing.T, result drill.Report, add func(string, ...any)) {
+	if plan := result.Plan; plan != nil {
+		add("field: plan is %q, loses %q, hash checked %t, warns %q", plan.Route, plan.Loses, plan.HashChecked, withoutNumbers(plan.Warnings))
+	}
+	add("assumed: %q", result.Assumed)
+	for _, phase := range result.Phases {
+		add("phase: %s", phase.Name)
+	}
+	for _, part := range result.RTO.Parts {
+		add("part: %s", part.Name)
+		if part.Name == report.PartDetect {
+			add("the time includes the observation: %t", part.Duration >= faults.DefaultWindow)
+		}
+	}
+	var fields map[string]json.RawMessage
+	if err := json.Unmarshal(must(json.Marshal(result))(t), &fields); err != nil {
+		t.Fatal(err)
+	}
+	for name, value := range fields {
+		add("field: %s", name)
+		var inner map[string]json.RawMessage
+		if dependsOnTiming := name == "verdict" || name == "runtime"; !dependsOnTiming && json.Unmarshal(value, &inner) == nil {
+			for innerName := range inner {
+				add("field: %s.%s", name, innerName)
+			}
+		}
+	}
+}
+
+func withoutNumbers(texts []string) string {
+	return regexp.MustCompile(`\d+`).ReplaceAllString(strings.Join(texts, "; "), "N")
+}
+
+func readEvidence(t *testing.T, dir artifacts.Folder) (evidence verify.Evidence) {
+	t.Helper()
+	if err := artifacts.ReadJSON(dir.Evidence(), &evidence); err != nil {
+		t.Fatal(err)
+	}
+	return evidence
+}

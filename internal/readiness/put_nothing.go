@@ -1,0 +1,33 @@
+package readiness
+
+import (
+	"context"
+	"errors"
+
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+
+	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/collect"
+)
+
+// ErrAlarm means that the cluster has quorum, but that an alarm rejects its clients' writes.
+var ErrAlarm = errors.New("an alarm rejects writes")
+
+// PutNothing makes one attempt to commit a put through the member. The put changes no key and adds no revision, but etcd rejects it
+// whenever it would reject a client's.
+func PutNothing(ctx context.Context, m *harness.Member) error {
+	client, err := m.Dial(ctx)
+	if err != nil {
+		return err
+	}
+	defer client.Close() //nolint:errcheck // the request has completed by then
+	_, err = putNothing(ctx, client, CanaryKey("absent"), "")
+	if !errors.Is(err, rpctypes.ErrNoSpace) && !errors.Is(err, rpctypes.ErrCorrupt) {
+		return err
+	}
+	// A member that is over its quota rejects a put by itself (server/etcdserver/api/v3rpc/quota.go), so that does not show quorum.
+	if err := collect.CommitNothing(ctx, m); err != nil {
+		return err
+	}
+	return ErrAlarm
+}
