@@ -14,8 +14,12 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/node"
 )
 
-// maxScannedLine is the length at which a line, including its continuations, is scanned in pieces.
-const maxScannedLine = 64 << 10
+const (
+	// maxScannedLine is the length at which a line, including its continuations, is scanned in pieces.
+	maxScannedLine = 64 << 10
+	// maxLookups limits the words of a file that are looked up on disk, to find scripts and symbolic links. Later words are only compared.
+	maxLookups = 10_000
+)
 
 // mention is a word in a script that refers to a real host.
 type mention struct {
@@ -28,8 +32,9 @@ type mention struct {
 
 // scan holds what has been found in a file or a command line. It keeps the first mention of each kind.
 type scan struct {
-	file string
-	own  ownMembers
+	file    string
+	own     ownMembers
+	lookups int
 
 	allowed bool     // a comment has the marker
 	adapted bool     // the code mentions DRILL_
@@ -113,7 +118,10 @@ func (s *scan) addLine(code string, number int) {
 	s.adapted = s.adapted || strings.Contains(code, "DRILL_")
 	for _, c := range splitCommands(code, number) {
 		for _, w := range c.words {
-			s.addScript(w.text)
+			if mayBePath := strings.Contains(w.text, "/") || hasScriptExtension(w.text); mayBePath && s.lookups < maxLookups {
+				s.lookups++
+				s.addScript(w.text)
+			}
 		}
 		c = c.withoutFetch()
 		s.addUnits(c)
@@ -121,7 +129,7 @@ func (s *scan) addLine(code string, number int) {
 			if name := c.hostName(i); name != "" {
 				s.note(&s.host, mention{line: w.line, word: name})
 			}
-			if path, member := s.own.findPath(w.text); path != "" {
+			if path, member := s.own.findPath(w.text, s.lookups < maxLookups); path != "" {
 				s.note(&s.member, mention{line: w.line, word: path, member: member})
 			}
 		}
@@ -146,7 +154,7 @@ func (s *scan) memberMention() mention {
 func (s *scan) addUnits(c simpleCommand) {
 	controls := false // an earlier word controls units
 	for i, w := range c.words {
-		isAnsibleModule := ansibleService.MatchString(w.text)
+		isAnsibleModule := strings.HasSuffix(w.text, ":") && ansibleService.MatchString(w.text)
 		isVariable := controls && strings.Contains(w.text, "$")
 		s.controlsVariableUnit = s.controlsVariableUnit || isAnsibleModule || isVariable
 		if unit, member := s.own.findUnit(w.text); unit != "" {
@@ -173,7 +181,7 @@ var (
 // addScript notes the script that a word refers to, if any. A relative path, or one that starts with a variable, may refer to the current
 // directory or to that of the file.
 func (s *scan) addScript(word string) {
-	if s.file == "" || len(s.scripts) >= maxScripts || !strings.Contains(word, "/") && !hasScriptExtension(word) {
+	if s.file == "" || len(s.scripts) >= maxScripts {
 		return
 	}
 	word = variableDir.ReplaceAllString(word, "")

@@ -226,14 +226,17 @@ func newOwnMembers(members []node.Installed) ownMembers {
 }
 
 // findPath returns the member's path that a word refers to, or "".
-func (o ownMembers) findPath(word string) (string, node.Installed) {
+func (o ownMembers) findPath(word string, followLinks bool) (string, node.Installed) {
 	if len(o.paths) == 0 {
 		return "", node.Installed{}
 	}
 	for _, path := range pathsIn(word) {
-		path = resolveLinks(path)
+		if followLinks {
+			path = resolveLinks(path)
+		}
 		for _, own := range o.paths {
-			if path == own.resolved || !own.isParent && isWithin(own.resolved, path) {
+			matches := func(dir string) bool { return path == dir || !own.isParent && strings.HasPrefix(path, dir+"/") }
+			if matches(own.name) || matches(own.resolved) {
 				return own.name, own.member
 			}
 		}
