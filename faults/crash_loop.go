@@ -2,6 +2,7 @@ package faults
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/harness"
@@ -27,7 +28,7 @@ func (f crashLoopFault) Took(ctx context.Context, v Victim) error {
 		if err := f.killFault.Took(ctx, v); err != nil {
 			return err
 		}
-		if err := v.Start(ctx); err != nil {
+		if err := startAgain(ctx, v); err != nil {
 			return err
 		}
 		if exitsWithin(ctx, v, v.randomDuration(maxUptime)) {
@@ -38,4 +39,25 @@ func (f crashLoopFault) Took(ctx context.Context, v Victim) error {
 		}
 	}
 	return f.killFault.Took(ctx, v)
+}
+
+// startAgain starts a victim that has exited, and confirms that there is a new process, which may have exited too.
+func startAgain(ctx context.Context, v Victim) error {
+	previous, err := v.Wait(ctx)
+	if err != nil {
+		return err
+	}
+	if err := v.Start(ctx); err != nil {
+		return err
+	}
+	if _, err := v.Endpoint(ctx); err == nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, exitTimeout)
+	defer cancel()
+	latest, err := v.Wait(ctx)
+	if err == nil && latest.At.Equal(previous.At) {
+		return fmt.Errorf("%s was not restarted", v.Name())
+	}
+	return err
 }

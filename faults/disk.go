@@ -3,6 +3,8 @@ package faults
 import (
 	"context"
 	"errors"
+	"fmt"
+	"slices"
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/harness"
@@ -26,9 +28,38 @@ func setDiskState(ctx context.Context, v Victim, state faultydisk.State) error {
 	return disk.Behave(ctx, state)
 }
 
-// waitForDiskFault waits until the victim's disk has delayed or failed an operation. If the victim is idle, it triggers a defragmentation
-// to cause disk I/O.
-func waitForDiskFault(ctx context.Context, v Victim) error {
+// checkDiskState returns an error unless the victim's own requests reach its faulty disk, and that disk is in one of the given states.
+func checkDiskState(ctx context.Context, v Victim, states ...faultydisk.State) error {
+	disk, ok := v.Disk().(harness.Monitored)
+	if !ok {
+		return harness.Unsupported("this runtime cannot confirm disk faults")
+	}
+	status, err := disk.Status(ctx)
+	switch {
+	case err != nil:
+		return err
+	case status.Changes == 0:
+		return fmt.Errorf("the fault has no effect on %s, because none of its writes have reached the faulty disk", v.Name())
+	case !slices.Contains(states, status.State):
+		return fmt.Errorf("the disk of %s did not apply the fault. Its state is %q", v.Name(), status.State)
+	}
+	return nil
+}
+
+// discardUnsynced discards the data that an exited victim had not synced, and confirms that its disk has done so.
+func discardUnsynced(ctx context.Context, v Victim) error {
+	if err := setDiskState(ctx, v, faultydisk.LostPower); err != nil {
+		return err
+	}
+	return checkDiskState(ctx, v, faultydisk.LostPower)
+}
+
+// waitForDiskFault waits until the victim's disk has delayed or failed an operation in one of the given states. If the victim is idle, it
+// triggers a defragmentation to cause disk I/O.
+func waitForDiskFault(ctx context.Context, v Victim, states ...faultydisk.State) error {
+	if err := checkDiskState(ctx, v, states...); err != nil { // otherwise the count could be that of an earlier fault
+		return err
+	}
 	disk, ok := v.Disk().(harness.Hindering)
 	if !ok {
 		return harness.Unsupported("this runtime does not support disk faults")

@@ -33,13 +33,13 @@ func (failDiskFault) Hit(ctx context.Context, v Victim) error {
 
 // Took waits until a disk operation has failed and the victim has exited. It then discards the victim's unsynced data.
 func (failDiskFault) Took(ctx context.Context, v Victim) error {
-	if err := waitForDiskFault(ctx, v); err != nil {
+	if err := waitForDiskFault(ctx, v, faultydisk.Fails, faultydisk.Unreadable); err != nil {
 		return err
 	}
 	if err := waitForExitOrKill(ctx, v); err != nil {
 		return err
 	}
-	return setDiskState(ctx, v, faultydisk.LostPower)
+	return discardUnsynced(ctx, v)
 }
 
 func (failDiskFault) Heal(ctx context.Context, v Victim) error { return repairDisk(ctx, v) }

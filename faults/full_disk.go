@@ -34,7 +34,7 @@ func (fullDiskFault) Took(ctx context.Context, v Victim) error {
 	if v.Random.IntN(2) == 0 {
 		_ = defragment(ctx, v) // it is expected to fail, because it needs space for a copy of the database
 	}
-	if err := waitForDiskFault(ctx, v); err != nil {
+	if err := waitForDiskFault(ctx, v, faultydisk.Full); err != nil {
 		return err
 	}
 	return waitForExitOrKill(ctx, v)

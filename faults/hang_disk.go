@@ -32,8 +32,12 @@ func (hangDiskFault) Hit(ctx context.Context, v Victim) error {
 	return setDiskState(ctx, v, faultydisk.Hangs)
 }
 
-// Took waits until a linearizable read times out, which shows that the member cannot write its WAL.
+// Took checks that the member's disk hangs, and waits until a linearizable read times out because the member cannot write its WAL. The
+// timeout alone proves nothing, because it also occurs without quorum or on a busy machine.
 func (hangDiskFault) Took(ctx context.Context, v Victim) error {
+	if err := checkDiskState(ctx, v, faultydisk.Hangs); err != nil {
+		return err
+	}
 	probe, err := v.Probe(ctx)
 	if err != nil {
 		return err

@@ -41,7 +41,7 @@ func (losePowerFault) Took(ctx context.Context, v Victim) error {
 	if err := waitForExit(ctx, v); err != nil {
 		return err
 	}
-	return setDiskState(ctx, v, faultydisk.LostPower)
+	return discardUnsynced(ctx, v)
 }
 
 func (losePowerFault) Heal(ctx context.Context, v Victim) error { return restart(ctx, v) }

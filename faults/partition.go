@@ -2,6 +2,7 @@ package faults
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -72,11 +73,17 @@ func (f partitionFault) Hit(ctx context.Context, v Victim) error {
 	return v.Cut(ctx, others, others)
 }
 
-// Took checks that the victim can reach exactly the members of its own group.
+// Took checks that the victim can reach exactly the members of its own group, and that its packet filter is the reason.
 func (f partitionFault) Took(ctx context.Context, v Victim) error {
 	sameGroup, others := f.sides(v)
+	if len(others) == 0 {
+		return errors.New("no member is left for the other side of the partition")
+	}
 	peers := slices.Concat(sameGroup, others)
 	reachable, err := v.Reaches(ctx, peers)
+	if err != nil {
+		return err
+	}
 	for i, isReachable := range reachable {
 		inGroup := i < len(sameGroup)
 		if inGroup && !isReachable {
@@ -85,6 +92,13 @@ func (f partitionFault) Took(ctx context.Context, v Victim) error {
 		if !inGroup && isReachable {
 			return fmt.Errorf("%s can still reach %s across the partition", v.Name(), peers[i].Name())
 		}
+	}
+	dropped, err := v.Dropped(ctx) // includes the connection attempts above
+	switch {
+	case errors.Is(err, harness.ErrUnsupported):
+		return nil
+	case err == nil && dropped == 0:
+		return fmt.Errorf("%s cannot reach the other side, but the partition has dropped no packet", v.Name())
 	}
 	return err
 }

@@ -31,7 +31,9 @@ func (slowDiskFault) Hit(ctx context.Context, v Victim) error {
 	return setDiskState(ctx, v, faultydisk.Slow)
 }
 
-func (slowDiskFault) Took(ctx context.Context, v Victim) error { return waitForDiskFault(ctx, v) }
+func (slowDiskFault) Took(ctx context.Context, v Victim) error {
+	return waitForDiskFault(ctx, v, faultydisk.Slow)
+}
 
 func (slowDiskFault) Heal(ctx context.Context, v Victim) error {
 	return setDiskState(ctx, v, faultydisk.Works)

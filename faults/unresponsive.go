@@ -15,6 +15,8 @@ const (
 	unresponsiveTimeout = 10 * time.Second
 	// statusTimeout is how long a status request must go unanswered for a member to be considered unresponsive.
 	statusTimeout = 500 * time.Millisecond
+	// repeatedStatusTimeout replaces statusTimeout once a victim has responded despite the fault. Among many requests, one may just be slow.
+	repeatedStatusTimeout = 5 * time.Second
 )
 
 // unresponsiveFault stops a victim from responding until the fault is healed. The process keeps running.
@@ -31,10 +33,20 @@ func (f unresponsiveFault) Traits() Traits { return f.traits }
 
 func (f unresponsiveFault) Hit(ctx context.Context, v Victim) error { return v.Signal(ctx, f.inject) }
 
+// Took checks the victim's state, if the runtime can observe it, and waits until the victim does not respond. Silence alone could also be
+// due to a different fault or a busy machine.
 func (f unresponsiveFault) Took(ctx context.Context, v Victim) error {
+	if err := v.ConfirmSignal(ctx, f.inject); err != nil && !errors.Is(err, harness.ErrUnsupported) {
+		return err
+	}
 	condition := await.Condition{Name: v.Name() + " to be " + f.traits.Past, Timeout: unresponsiveTimeout}
+	timeout := statusTimeout
 	return await.Until(ctx, condition, func(ctx context.Context) error {
-		return checkUnresponsive(ctx, v.Member, statusTimeout)
+		err := checkUnresponsive(ctx, v.Member, timeout)
+		if errors.Is(err, errResponded) {
+			timeout = repeatedStatusTimeout
+		}
+		return err
 	})
 }
 

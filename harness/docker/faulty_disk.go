@@ -67,6 +67,7 @@ type diskFaults struct {
 var (
 	_ harness.Misbehaving = (*diskFaults)(nil)
 	_ harness.Hindering   = (*diskFaults)(nil)
+	_ harness.Monitored   = (*diskFaults)(nil)
 )
 
 func (d *diskFaults) faults() *diskFaults { return d }
@@ -94,6 +95,14 @@ func (d *diskFaults) Hindered(context.Context) (int, error) {
 		return 0, nil
 	}
 	return d.site.faulty.Hindered(d.name)
+}
+
+// Status implements harness.Monitored.
+func (d *diskFaults) Status(context.Context) (faultydisk.Status, error) {
+	if d.site.faulty == nil {
+		return faultydisk.Status{}, nil
+	}
+	return d.site.faulty.Status(d.name)
 }
 
 // memberMount returns the mount of the node's disk.

@@ -33,7 +33,10 @@ type node struct {
 	proxy        *latencyProxy // nil unless the run has latency
 }
 
-var _ harness.Node = (*node)(nil)
+var (
+	_ harness.Node       = (*node)(nil)
+	_ harness.Confirming = (*node)(nil)
+)
 
 var errNotRunning = errors.New("the container is not running")
 
@@ -114,6 +117,28 @@ func (n *node) Signal(ctx context.Context, signal harness.Signal) error {
 		return harness.Unsupported("the container engine does not implement this operation (" + err.Error() + ")")
 	}
 	return err
+}
+
+// ConfirmSignal implements harness.Confirming.
+func (n *node) ConfirmSignal(ctx context.Context, signal harness.Signal) error {
+	id, err := n.id()
+	if err != nil {
+		return err
+	}
+	inspected, err := n.site.runtime.engine.ContainerInspect(ctx, id, client.ContainerInspectOptions{})
+	if err != nil {
+		return fmt.Errorf("inspect container: %w", err)
+	}
+	if signal == harness.Isolate {
+		if address, err := n.site.network.address(inspected.Container); err == nil {
+			return fmt.Errorf("the container still has the address %s", address)
+		}
+		return nil
+	}
+	if state := inspected.Container.State; state == nil || !state.Paused {
+		return errors.New("the container is not paused")
+	}
+	return nil
 }
 
 // kill sends SIGKILL to the container.

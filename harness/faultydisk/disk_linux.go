@@ -52,6 +52,7 @@ type disk struct {
 	mu         sync.Mutex
 	changed    *sync.Cond // signaled when the state changes or a sync delay expires
 	state      State
+	status     Status
 	undoLogs   map[uint64]*undoLog // files with unsynced writes, by inode number
 	dirChanges []dirChange         // directory changes since the last sync
 	recorder   recorder
@@ -90,8 +91,17 @@ func (d *disk) switchState(state State) error {
 		err = d.revert()
 		d.state = Works
 	}
+	if err == nil {
+		d.status.State = state
+	}
 	d.changed.Broadcast()
 	return err
+}
+
+func (d *disk) readStatus() Status {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.status
 }
 
 // release exempts the file from the Hangs state until the state is set again.
@@ -120,6 +130,7 @@ func (d *disk) revert() (err error) {
 func (d *disk) do(ctx context.Context, op Operation, change func() syscall.Errno) syscall.Errno {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	d.status.Changes++
 	for d.state == Hangs && (d.released == "" || op.Path != d.released) {
 		d.changed.Wait()
 	}

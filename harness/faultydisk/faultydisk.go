@@ -62,8 +62,19 @@ type response struct {
 	AffectedOps int `json:"hindered,omitempty"`
 	// Hanging is set if the disk is in the Hangs state.
 	Hanging bool `json:"hanging,omitempty"`
+	// Status is the disk's status after the request.
+	Status Status `json:"status,omitzero"`
 	// Recording is set only in response to ReadRecording and StopRecording.
 	Recording Recording `json:"recording,omitzero"`
+}
+
+// Status is what the file system server has observed on a disk.
+type Status struct {
+	// State is the fault state that was last applied in full, which may be LostPower. It is empty if none was set.
+	State State `json:"state,omitempty"`
+	// Changes is the number of writes, syncs and directory changes that have ever reached the disk through the mount. It stays zero for a
+	// process that bypasses the mount, on which no fault state has any effect.
+	Changes int `json:"changes,omitempty"`
 }
 
 // Mount is a mounted fault injection file system. It is safe for concurrent use.
@@ -114,6 +125,12 @@ func (m *Mount) Set(disk string, state State) error {
 func (m *Mount) Hindered(disk string) (int, error) {
 	resp, err := m.send(request{Disk: disk})
 	return resp.AffectedOps, err
+}
+
+// Status returns the status of a disk.
+func (m *Mount) Status(disk string) (Status, error) {
+	resp, err := m.send(request{Disk: disk})
+	return resp.Status, err
 }
 
 func (m *Mount) send(r request) (response, error) {

@@ -93,6 +93,7 @@ func (d *disk) handle(req request) response {
 	}
 	resp.AffectedOps = int(d.affectedOps.Load())
 	resp.Hanging = d.inState(Hangs)
+	resp.Status = d.readStatus()
 	return resp
 }
 

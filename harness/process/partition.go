@@ -108,6 +108,20 @@ func (n *node) setIsolated(isolated bool) error {
 	return err
 }
 
+// checkIsolated returns an error unless the proxies in front of the node block all of its traffic.
+func (n *node) checkIsolated() error {
+	h, err := n.filteredHost()
+	if err != nil {
+		return err
+	}
+	h.network.mu.Lock()
+	defer h.network.mu.Unlock()
+	if !h.isolated {
+		return errors.New("the process is still connected to the network")
+	}
+	return nil
+}
+
 // peerAddresses returns the addresses of the nodes' peer ports.
 func (s *site) peerAddresses(nodes []harness.Node) (addresses []string, err error) {
 	for _, candidate := range nodes {

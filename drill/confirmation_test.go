@@ -1,0 +1,205 @@
+package drill_test
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/etcd-drill/etcd-drill/drill"
+	"github.com/etcd-drill/etcd-drill/faults"
+	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/harness/faultydisk"
+	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/sys/etcdtest"
+	"github.com/etcd-drill/etcd-drill/recovery"
+)
+
+// omission is a part of a fault's injection that silently does nothing.
+type omission struct {
+	ignored action
+	// want is a part of the confirmation's error.
+	want string
+	// waits is set if the confirmation fails only when its time is up.
+	waits bool
+	// during is a fault that is really in effect, and whose symptoms could be mistaken for the missing effect.
+	during string
+}
+
+// omissions returns, for each fault, the ways in which its injection can do nothing.
+func omissions() map[string][]omission {
+	survives := omission{ignored: signaling, want: "wait for exit", waits: true}
+	runs := omission{ignored: signaling, want: "check the state of", during: "isolate"}
+	diskWorks := omission{ignored: misbehaving, want: "did not apply the fault"}
+	diskIsSlow := omission{ignored: misbehaving, want: "did not apply the fault", during: "slow-disk"}
+	intact := omission{ignored: overwriting, want: "does not contain the injected corruption"}
+	return map[string][]omission{
+		"kill":          {survives},
+		"roll":          {survives},
+		"stop":          {survives},
+		"crash-loop":    {survives, {ignored: restarting, want: "was not restarted"}},
+		"pause":         {runs},
+		"lag":           {runs},
+		"isolate":       {{ignored: signaling, want: "still connected", during: "pause"}},
+		"partition":     {{ignored: filtering, want: "can still reach"}, {ignored: filtering, want: "dropped no packet", during: "isolate"}},
+		"lossy-network": {{ignored: filtering, want: "a dropped packet", waits: true}},
+		"slow-network":  {{ignored: delaying, want: "a delayed packet", waits: true}},
+		"hang-disk":     {{ignored: misbehaving, want: "did not apply the fault", during: "partition"}},
+		"slow-disk":     {diskWorks},
+		"full-disk":     {diskIsSlow},
+		"fail-disk":     {diskIsSlow},
+		"lose-power":    {survives, diskWorks},
+		"lose-node":     {{ignored: losing, want: "is still running"}},
+		"wipe":          {survives, {ignored: deleting, want: "still exists"}},
+		"unlink":        {{ignored: deleting, want: "still exists"}},
+		"damage":        {survives, intact},
+		"damage-log":    {survives, intact},
+		"damage-values": {survives, intact},
+	}
+}
+
+func TestEveryFaultHasAnOmission(t *testing.T) {
+	for _, name := range faults.Names() {
+		if len(omissions()[name]) == 0 {
+			t.Errorf("add %s to omissions, to show that its confirmation can fail", name)
+		}
+	}
+}
+
+// The faults share a cluster, because none of them destroys anything.
+func TestFaultWithoutEffectIsNotConfirmed(t *testing.T) {
+	etcdtest.SkipIfShort(t)
+	t.Parallel()
+	runtime, opts := ignoringOptions(t)
+	noDisks := must(runtime.Abilities(t.Context()))(t).FaultyDisks
+	s := smallSpec()
+	s.Members = 3
+	s.Fault = "partition,slow-network,kill"
+	if noDisks == nil {
+		s.Fault = "slow-disk," + s.Fault
+	}
+	cluster := startFilled(t, s, opts)
+	for _, name := range slices.Sorted(maps.Keys(omissions())) {
+		for _, o := range omissions()[name] {
+			t.Run(strings.TrimSpace(fmt.Sprint(name, " without ", o.ignored, " ", o.during)), func(t *testing.T) {
+				injury := injuryNamed(t, name)
+				if injury.Traits().FaultyDisks && noDisks != nil {
+					t.Skip(noDisks)
+				}
+				o.check(t, runtime, cluster, injury)
+			})
+		}
+	}
+}
+
+// check injects a fault with the omission into the first member, and then repairs that member.
+func (o omission) check(t *testing.T, runtime *ignoringRuntime, cluster *harness.Cluster, injury faults.Injury) {
+	ctx := t.Context()
+	members := cluster.Members()
+	v := faults.Victim{Member: members[0], Victims: members[:1], Spared: members[1:], Random: rand.New(rand.NewPCG(1, 0))}
+	defer repair(t, cluster, v.Member)
+	if o.during != "" {
+		earlier := injuryNamed(t, o.during)
+		requireNoError(t, earlier.Hit(ctx, v))
+		requireNoError(t, earlier.Took(ctx, v))
+		defer func() { requireNoError(t, earlier.Heal(t.Context(), v)) }()
+	}
+	runtime.skipped.Store(0)
+	runtime.ignored.Store(&o.ignored)
+	defer runtime.ignored.Store(nil)
+	requireNoError(t, injury.Hit(ctx, v))
+	if o.waits {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, 200*time.Millisecond)
+		defer cancel()
+	}
+	err := injury.Took(ctx, v)
+	if skipped := runtime.skipped.Load(); skipped == 0 || err == nil || !strings.Contains(err.Error(), o.want) {
+		t.Errorf("got %v after %d ignored calls, want an error that contains %q", err, skipped, o.want)
+	}
+}
+
+// repair undoes the parts of a fault that were not ignored.
+func repair(t *testing.T, cluster *harness.Cluster, m *harness.Member) {
+	_ = m.Disk().(harness.Misbehaving).Behave(t.Context(), faultydisk.Works) // fails if the machine has no faulty disks
+	if _, err := m.Endpoint(t.Context()); err != nil {
+		requireNoError(t, m.Start(t.Context()))
+	}
+	requireNoError(t, cluster.AwaitReady(t.Context(), time.Minute))
+}
+
+func TestFaultWithoutEffectHasNoVerdict(t *testing.T) {
+	etcdtest.SkipIfShort(t)
+	t.Parallel()
+	for name, c := range map[string]struct {
+		fault, scenario string
+		ignored         action
+		want            string
+	}{
+		"flags":                {fault: "lose-power", ignored: misbehaving, want: "did not apply the fault"},
+		"step":                 {scenario: "steps: [lose-power: all, heal: all]", ignored: misbehaving, want: "did not apply the fault"},
+		"step for a partition": {scenario: "steps: [partition: m1, heal: all]", ignored: filtering, want: "can still reach"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			runtime, opts := ignoringOptions(t)
+			s := smallSpec()
+			s.Fault = cmp.Or(c.fault, s.Fault)
+			s.Scenario = c.scenario
+			if c.scenario == "" {
+				s.Route = recovery.RouteRestart
+			}
+			if c.ignored == filtering {
+				s.Members = 3
+			} else {
+				requireFaultyDisks(t.Context(), t, opts)
+			}
+			runtime.ignored.Store(&c.ignored)
+			out, err := drill.Rehearse(t.Context(), s, opts)
+			if out.Result() != report.NoVerdict || !strings.Contains(fmt.Sprint(err), c.want) {
+				t.Errorf("got %s and the error %v, want no verdict and an error that contains %q", out.Result(), err, c.want)
+			}
+		})
+	}
+}
+
+// ignoringOptions returns options with a runtime that does not ignore anything yet.
+func ignoringOptions(t *testing.T) (*ignoringRuntime, drill.Options) {
+	opts := testOptions(t)
+	runtime := &ignoringRuntime{Runtime: opts.Runtime}
+	opts.Runtime = runtime
+	opts.Verify = nil
+	return runtime, opts
+}
+
+// startFilled returns an idle cluster whose first member has enough data on its disk to corrupt.
+func startFilled(t *testing.T, s drill.Spec, opts drill.Options) *harness.Cluster {
+	d := must(drill.Open(t.Context(), s, opts))(t)
+	t.Cleanup(func() { _ = d.Close(t.Context()) })
+	cluster := must(d.Start(t.Context()))(t)
+	client := must(cluster.Members()[0].Dial(t.Context(), harness.Patient))(t)
+	defer client.Close() //nolint:errcheck // the requests have completed by then
+	for i := range 20 {
+		must(client.Put(t.Context(), fmt.Sprint("key", i), strings.Repeat("v", 1024)))(t)
+	}
+	must(client.Defragment(t.Context(), client.Endpoints()[0]))(t) // flushes the database
+	return cluster
+}
+
+func injuryNamed(t *testing.T, name string) faults.Injury {
+	if name == "unlink" {
+		return faults.Unlink(faults.All).Injury()
+	}
+	return must(faults.Parse(name, faults.All))(t).Injury()
+}
+
+func requireNoError(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}

@@ -1,0 +1,152 @@
+package drill_test
+
+import (
+	"context"
+	"sync/atomic"
+	"time"
+
+	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/harness/faultydisk"
+)
+
+// action is something that a runtime does to inject a fault.
+type action string
+
+const (
+	signaling   action = "signal"
+	restarting  action = "restart"
+	filtering   action = "packet filter"
+	delaying    action = "delay"
+	losing      action = "machine loss"
+	misbehaving action = "disk state"
+	deleting    action = "deletion"
+	overwriting action = "overwrite"
+)
+
+// ignoringRuntime runs real members as local processes, but reports success for one kind of action without performing it. All of its
+// observations are real.
+type ignoringRuntime struct {
+	harness.Runtime
+	ignored atomic.Pointer[action]
+	skipped atomic.Int64 // the number of calls that did nothing
+}
+
+// perform calls do, unless the action is the ignored one.
+func (r *ignoringRuntime) perform(a action, do func() error) error {
+	if ignored := r.ignored.Load(); ignored == nil || *ignored != a {
+		return do()
+	}
+	r.skipped.Add(1)
+	return nil
+}
+
+func (r *ignoringRuntime) Open(ctx context.Context, run *harness.Run) (harness.Site, error) {
+	site, err := r.Runtime.Open(ctx, run)
+	if err != nil {
+		return nil, err
+	}
+	return ignoringSite{Site: site, runtime: r}, nil
+}
+
+type ignoringSite struct {
+	harness.Site
+	runtime *ignoringRuntime
+}
+
+func (s ignoringSite) NewDisk(ctx context.Context, name string) (harness.Disk, error) {
+	disk, err := s.Site.NewDisk(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	return &ignoringDisk{localDisk: disk.(localDisk), runtime: s.runtime}, nil
+}
+
+func (s ignoringSite) NewNode(ctx context.Context, spec harness.NodeSpec) (harness.Node, error) {
+	spec.Disk = spec.Disk.(*ignoringDisk).localDisk
+	node, err := s.Site.NewNode(ctx, spec)
+	if err != nil {
+		return nil, err
+	}
+	return &ignoringNode{localNode: node.(localNode), runtime: s.runtime}, nil
+}
+
+type localDisk interface {
+	harness.Disk
+	harness.Lister
+	harness.Unlinker
+	harness.Misbehaving
+	harness.Hindering
+	harness.Monitored
+}
+
+type ignoringDisk struct {
+	localDisk
+	runtime *ignoringRuntime
+}
+
+func (d *ignoringDisk) CopyTo(ctx context.Context, to harness.Disk) error {
+	return d.localDisk.CopyTo(ctx, to.(*ignoringDisk).localDisk)
+}
+
+func (d *ignoringDisk) Put(ctx context.Context, path, file string) error {
+	return d.runtime.perform(overwriting, func() error { return d.localDisk.Put(ctx, path, file) })
+}
+
+func (d *ignoringDisk) Erase(ctx context.Context) error {
+	return d.runtime.perform(deleting, func() error { return d.localDisk.Erase(ctx) })
+}
+
+func (d *ignoringDisk) Unlink(ctx context.Context) error {
+	return d.runtime.perform(deleting, func() error { return d.localDisk.Unlink(ctx) })
+}
+
+func (d *ignoringDisk) Behave(ctx context.Context, state faultydisk.State) error {
+	return d.runtime.perform(misbehaving, func() error { return d.localDisk.Behave(ctx, state) })
+}
+
+type localNode interface {
+	harness.Node
+	harness.Confirming
+	harness.Filtering
+	harness.Counting
+	harness.Delaying
+	harness.ToolRunner
+}
+
+type ignoringNode struct {
+	localNode
+	runtime *ignoringRuntime
+}
+
+func (n *ignoringNode) Start(ctx context.Context) error {
+	return n.runtime.perform(restarting, func() error { return n.localNode.Start(ctx) })
+}
+
+func (n *ignoringNode) Signal(ctx context.Context, s harness.Signal) error {
+	return n.runtime.perform(signaling, func() error { return n.localNode.Signal(ctx, s) })
+}
+
+func (n *ignoringNode) Cut(ctx context.Context, c harness.Cut) error {
+	c.From = localNodes(c.From)
+	c.To = localNodes(c.To)
+	return n.runtime.perform(filtering, func() error { return n.localNode.Cut(ctx, c) })
+}
+
+func (n *ignoringNode) Reaches(ctx context.Context, others []harness.Node) ([]bool, error) {
+	return n.localNode.Reaches(ctx, localNodes(others))
+}
+
+func (n *ignoringNode) Delay(ctx context.Context, minDelay, maxDelay time.Duration) error {
+	return n.runtime.perform(delaying, func() error { return n.localNode.Delay(ctx, minDelay, maxDelay) })
+}
+
+func (n *ignoringNode) LoseMachine(context.Context) error {
+	return n.runtime.perform(losing, func() error { return harness.ErrOneMachine })
+}
+
+func localNodes(nodes []harness.Node) (local []harness.Node) {
+	for _, node := range nodes {
+		local = append(local, node.(*ignoringNode).localNode)
+	}
+	return local
+}
