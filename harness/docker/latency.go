@@ -28,8 +28,7 @@ type latencyProxy struct {
 // startProxy starts the proxy for a container that has just started, if the run needs one. Each start creates a new network namespace, so
 // it replaces the previous proxy. The caller must hold n.mu.
 func (n *node) startProxy(ctx context.Context, id string) error {
-	s := n.site
-	if !s.run.SlowNetwork() {
+	if !n.site.run.SlowNetwork() {
 		return nil
 	}
 	if n.proxy != nil {
@@ -38,12 +37,7 @@ func (n *node) startProxy(ctx context.Context, id string) error {
 		}
 		n.proxy = nil
 	}
-	config, err := s.runtime.helperConfig(ctx, s.labels(), faultcommand.Latency, ":"+peerPort, proxiedPeerAddress)
-	if err != nil {
-		return err
-	}
-	host := &container.HostConfig{NetworkMode: container.NetworkMode("container:" + id), CapDrop: []string{"ALL"}}
-	helper, err := s.startHelper(ctx, s.name("_latency."+n.spec.Name), config, host)
+	helper, err := n.startProxyHelper(ctx, id)
 	if err != nil {
 		if _, exited := n.locate(ctx, id, nil); errors.Is(exited, errNotRunning) {
 			return nil // the caller learns of etcd's exit as in any other run
@@ -56,6 +50,19 @@ func (n *node) startProxy(ctx context.Context, id string) error {
 	}
 	n.proxy = &latencyProxy{Remote: remote, helper: helper}
 	return nil
+}
+
+func (n *node) startProxyHelper(ctx context.Context, id string) (*attachedHelper, error) {
+	s := n.site
+	config, err := s.runtime.helperConfig(ctx, s.labels(), faultcommand.Latency, ":"+peerPort, proxiedPeerAddress)
+	if err != nil {
+		return nil, err
+	}
+	mode, err := s.runtime.networkOf(ctx, id)
+	if err != nil {
+		return nil, err
+	}
+	return s.startHelper(ctx, s.name("_latency."+n.spec.Name), config, &container.HostConfig{NetworkMode: mode, CapDrop: []string{"ALL"}})
 }
 
 // currentProxy returns the proxy of the node's latest start.

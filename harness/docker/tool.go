@@ -32,7 +32,7 @@ func (n *node) RunTool(ctx context.Context, tool harness.Tool) (err error) {
 		return err
 	}
 	defer s.Leave()
-	config, host, err := n.toolContainer(tool)
+	config, host, err := n.toolContainer(ctx, tool)
 	if err != nil {
 		return err
 	}
@@ -60,7 +60,7 @@ func (n *node) RunTool(ctx context.Context, tool harness.Tool) (err error) {
 }
 
 // toolContainer returns the configuration of a tool's container.
-func (n *node) toolContainer(tool harness.Tool) (*container.Config, *container.HostConfig, error) {
+func (n *node) toolContainer(ctx context.Context, tool harness.Tool) (*container.Config, *container.HostConfig, error) {
 	config := &container.Config{
 		Image:           n.image,
 		Entrypoint:      []string{tool.Program},
@@ -80,9 +80,12 @@ func (n *node) toolContainer(tool harness.Tool) (*container.Config, *container.H
 		return config, host, nil
 	}
 	id, err := n.id()
+	if err != nil {
+		return nil, nil, err
+	}
 	scheme, _, _ := strings.Cut(harness.ListenURLs(n.spec.Args).Client, "://")
 	config.Env = append(config.Env, "ETCDCTL_ENDPOINTS="+scheme+"://127.0.0.1:"+clientPort)
-	host.NetworkMode = container.NetworkMode("container:" + id)
+	host.NetworkMode, err = n.site.runtime.networkOf(ctx, id)
 	return config, host, err
 }
 
