@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"syscall"
 
 	"github.com/etcd-drill/etcd-drill/harness"
@@ -39,8 +40,14 @@ func newDamageFault() destructiveFault {
 	return newCorruptingFault("damage", "killed and left with a corrupt database", databasePath, zeroLeafPage)
 }
 
+// minCorruptibleValueBytes is the size of the smallest value whose record boltpage.Page.ChangeValue accepts. One of the workload's keys and
+// its revisions add at least 24 bytes from revision 128 on.
+const minCorruptibleValueBytes = 76
+
 func newDamageValuesFault() destructiveFault {
-	return newCorruptingFault("damage-values", "killed and left with a corrupt value", databasePath, changeValue)
+	fault := newCorruptingFault("damage-values", "killed and left with a corrupt value", databasePath, changeValue)
+	fault.traits.MinValueBytes = minCorruptibleValueBytes
+	return fault
 }
 
 func newDamageLogFault() destructiveFault {
@@ -78,12 +85,13 @@ func changeValue(data []byte, index, victims int) error {
 	if err != nil {
 		return err
 	}
-	for _, leaf := range keys.Leaves[leafIndex(len(keys.Leaves), index, victims):] {
+	first := leafIndex(len(keys.Leaves), index, victims)
+	for _, leaf := range slices.Concat(keys.Leaves[first:], keys.Leaves[:first]) {
 		if leaf.ChangeValue() {
 			return nil
 		}
 	}
-	return boltpage.ErrTooSmall
+	return errors.New("the values are too small to corrupt one. Write a value of at least 100 bytes first")
 }
 
 // leafIndex returns the leaf page for the victim with the given index, so that the victims' pages are evenly spaced.

@@ -32,6 +32,7 @@ func (s sequence) Traits() Traits {
 		combined.FaultyDisks = combined.FaultyDisks || traits.FaultyDisks
 		combined.SlowNetwork = combined.SlowNetwork || traits.SlowNetwork
 		combined.Partitions = combined.Partitions || traits.Partitions
+		combined.MinValueBytes = max(combined.MinValueBytes, traits.MinValueBytes)
 	}
 	combined.SparesWAL = combined.Destroys && !destroysWAL
 	combined.Name = strings.Join(names, ",")

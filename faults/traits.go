@@ -31,6 +31,8 @@ type Traits struct {
 	SlowNetwork bool
 	// Partitions reports whether the victims need a network that can separate them from other members or from clients.
 	Partitions bool
+	// MinValueBytes is the size that the workload's values must at least have for the fault to work, or 0 if any size will do.
+	MinValueBytes int
 	// ByHand is a shell command that causes the same fault on a member's host, except that it does not delete data.
 	ByHand string
 	// EndByHand is a shell command that permanently stops a victim that would otherwise rejoin the cluster. It is empty unless ComesBack is
