@@ -50,6 +50,9 @@ func (r *Runtime) remove(ctx context.Context, runID string, scope removalScope) 
 
 // Left lists the remaining resources of a run, each as "kind name".
 func (r *Runtime) Left(ctx context.Context, runID string) ([]string, error) {
+	if runID == "" { // the run has not started. Podman would match the resources of all runs.
+		return nil, nil
+	}
 	filters := client.Filters{}.Add("label", labelRun+"="+runID)
 	var remaining []string
 	for _, kind := range r.resourceKinds(filters, allResources) {
