@@ -101,6 +101,7 @@ func setUp(t testing.TB, spec drill.Spec) (drill.Spec, drill.Options) {
 		Kube:     kube.Config{Image: os.Getenv("ETCD_DRILL_IMAGE")},
 		Needs:    drillspec.Needs(spec),
 		CacheDir: cacheDir,
+		StateDir: stateDir,
 		Progress: func(text string) { t.Log(text) },
 	}
 	if drillspec.NeedsProcesses(spec) {

@@ -59,6 +59,9 @@ type Config struct {
 	Assertions string
 	// CacheDir holds the binaries that are built from source and the etcd versions of known images.
 	CacheDir string
+	// StateDir is the directory with the records of the user's runs, as in harness.RunConfig. Containers that test the engine or an image are
+	// recorded there. It may be empty.
+	StateDir string
 	// Program is the binary that injects network and disk faults from helper containers, or empty if there is none. It must call linked.Main.
 	Program string
 	// Progress receives status lines during slow steps. It may be nil.

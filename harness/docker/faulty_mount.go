@@ -4,9 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path"
-	"path/filepath"
 
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/api/types/mount"
@@ -54,16 +52,11 @@ func (r *Runtime) checkFaultyDisks() error {
 
 // ProbeFaultyDisks finds out whether the engine allows faulty disks by mounting them once, and makes Abilities report the result. It starts
 // a container with CAP_SYS_ADMIN, so call it only if disk faults are of interest. It returns an error only if the attempt was inconclusive.
-func (r *Runtime) ProbeFaultyDisks(ctx context.Context) (err error) {
+func (r *Runtime) ProbeFaultyDisks(ctx context.Context) error {
 	if r.checkFaultyDisks() != nil {
 		return nil // Abilities reports it
 	}
-	dir, err := os.MkdirTemp("", "etcd-drill-")
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	run, err := harness.NewRun(harness.RunConfig{StateDir: dir, WorkDir: filepath.Join(dir, "work")})
+	run, err := r.newOwnRun()
 	if err != nil {
 		return err
 	}
@@ -73,7 +66,10 @@ func (r *Runtime) ProbeFaultyDisks(ctx context.Context) (err error) {
 		r.disksRefused.Store(new(err))
 		err = nil
 	}
-	return errors.Join(err, s.Close(ctx, false), run.Close(false))
+	if closeErr := s.Close(ctx, false); closeErr != nil {
+		return errors.Join(err, closeErr, run.Leave(false))
+	}
+	return errors.Join(err, run.Close(false))
 }
 
 // mountFaultyDisks starts the helper that serves the site's disks. If the engine refuses, the error wraps harness.ErrUnsupported.
@@ -112,7 +108,7 @@ func (s *site) mountFaultyDisks(ctx context.Context) error {
 		return refusedMount(ctx, "let a container mount a FUSE file system", err)
 	}
 	s.faulty = &faultyMount{Mount: served, volume: name, path: path.Join(dir, mountDirName)}
-	return refusedMount(ctx, "pass one container's mount on to another", s.checkPropagated(ctx, config))
+	return refusedMount(ctx, "pass one container's mount on to another", s.checkPropagated(ctx))
 }
 
 // refusedMount returns the error for an engine that did not do what is described, or nil if err is nil.
@@ -123,19 +119,36 @@ func refusedMount(ctx context.Context, what string, err error) error {
 	return harness.Unsupported(fmt.Sprintf("cannot inject disk faults because the container engine did not %s (%v)", what, err))
 }
 
-// checkPropagated returns an error unless a container can bind a directory of the mount. The engine checks that when it creates one.
-func (s *site) checkPropagated(ctx context.Context, helper *container.Config) error {
+// checkPropagated returns an error unless a change that a container makes to its disk reaches the file system's server. That the engine
+// binds the disk's directory proves nothing: if the mount has not propagated, Podman creates an ordinary directory in its place.
+func (s *site) checkPropagated(ctx context.Context) error {
 	const probe = "_probe" // not a valid disk name
 	if err := s.makeBackingDir(ctx, probe); err != nil {
+		return err
+	}
+	before, err := s.faulty.Status(probe)
+	if err != nil {
 		return err
 	}
 	name := s.name("_mount.probe")
 	if err := s.run.Note("container", name); err != nil {
 		return err
 	}
-	config := &container.Config{Image: helper.Image, Entrypoint: helper.Entrypoint, Labels: s.labels(), NetworkDisabled: true}
-	host := &container.HostConfig{NetworkMode: "none", Mounts: []mount.Mount{s.faulty.bind(probe)}}
-	return errors.Join(s.runtime.createPlain(ctx, name, config, host), s.runtime.discard(ctx, name))
+	config, err := s.runtime.helperConfig(ctx, s.labels(), faultcommand.Touch, diskMount)
+	if err != nil {
+		return err
+	}
+	config.NetworkDisabled = true
+	host := &container.HostConfig{NetworkMode: "none"}
+	s.setMounts(host, []mount.Mount{s.faulty.bind(probe)})
+	if _, err := s.runtime.runOnce(ctx, name, config, host); err != nil {
+		return err
+	}
+	after, err := s.faulty.Status(probe)
+	if err == nil && after.Changes == before.Changes {
+		return errors.New("a test container's write bypassed the faulty disk. The engine's volumes must be on a shared mount")
+	}
+	return err
 }
 
 // bind returns the mount of the named disk for a member.

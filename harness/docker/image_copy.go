@@ -29,17 +29,23 @@ func (r *Runtime) CopyFromImage(ctx context.Context, image, path string, to io.W
 	return nil
 }
 
-// copyFromImage copies the file out of a container that is never started. The container gets its own run ID, which lets "etcd-drill clean"
-// find it if this process dies.
+// copyFromImage copies the file out of a container that is never started. The container gets its own run.
 func (r *Runtime) copyFromImage(ctx context.Context, image, path string, to io.Writer) (err error) {
-	run := harness.NewRunID()
-	name := "etcd-drill-" + run + "-copy"
+	run, err := r.newOwnRun()
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, run.Close(false)) }()
+	name := "etcd-drill-" + run.ID() + "-copy"
+	if err := run.Note("container", name); err != nil {
+		return err
+	}
 	defer func() { err = errors.Join(err, r.discard(ctx, name)) }()
 	createCtx, cancel := createContext(ctx)
 	defer cancel()
 	_, err = r.engine.ContainerCreate(createCtx, client.ContainerCreateOptions{
 		Name:       name,
-		Config:     &container.Config{Image: image, Entrypoint: []string{path}, Labels: map[string]string{labelRun: run}},
+		Config:     &container.Config{Image: image, Entrypoint: []string{path}, Labels: map[string]string{labelRun: run.ID()}},
 		HostConfig: &container.HostConfig{NetworkMode: "none"},
 	})
 	if err != nil {

@@ -12,7 +12,6 @@ import (
 
 	"github.com/moby/moby/api/types/container"
 
-	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/harness/release"
 )
 
@@ -50,14 +49,22 @@ func (r *Runtime) imageTools(ctx context.Context, ref string) (tools release.Too
 }
 
 // runInImage runs a binary in a read-only container without network access or privileges. Images are prepared before a run is opened, so
-// the container gets its own run ID, which lets "etcd-drill clean" find it if this process dies.
-func (r *Runtime) runInImage(ctx context.Context, image, binary, arg string) (string, error) {
-	run := harness.NewRunID()
-	output, err := r.runOnce(ctx, "etcd-drill-"+run+"-version", &container.Config{
+// the container gets its own run.
+func (r *Runtime) runInImage(ctx context.Context, image, binary, arg string) (_ string, err error) {
+	run, err := r.newOwnRun()
+	if err != nil {
+		return "", err
+	}
+	defer func() { err = errors.Join(err, run.Close(false)) }()
+	name := "etcd-drill-" + run.ID() + "-version"
+	if err := run.Note("container", name); err != nil {
+		return "", err
+	}
+	output, err := r.runOnce(ctx, name, &container.Config{
 		Image:      image,
 		Entrypoint: []string{binary},
 		Cmd:        []string{arg},
-		Labels:     map[string]string{labelRun: run},
+		Labels:     map[string]string{labelRun: run.ID()},
 	}, &container.HostConfig{
 		NetworkMode:    "none",
 		ReadonlyRootfs: true,

@@ -14,7 +14,7 @@ import (
 // openAuto selects containers or local processes. It prefers containers if the engine responds and can run the requested etcd, but selects
 // the other runtime if only that meets Config.Needs.
 func openAuto(ctx context.Context, cfg Config) (Chosen, error) {
-	local := Chosen{Runtime: openProcess(cfg), cacheDir: cfg.CacheDir}
+	local := Chosen{Runtime: openProcess(cfg), cacheDir: cfg.CacheDir, stateDir: cfg.StateDir}
 	localLack, err := cfg.lacks(ctx, local.Runtime)
 	if err != nil {
 		return Chosen{}, err

@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"os"
 
 	"github.com/etcd-drill/etcd-drill/harness/faultydisk"
 	"github.com/etcd-drill/etcd-drill/harness/packets"
@@ -17,6 +18,7 @@ const (
 	Packets     = "__packets"      // a JSON-encoded packets.Request
 	SharedDisks = "__shared-disks" // the backing directory, the mount point and the mount's name
 	Unmount     = "__unmount"      // the mount's name
+	Touch       = "__touch"        // the directory in which to create and remove an entry
 	Latency     = "__latency"      // the address to listen on, and the server's address
 )
 
@@ -33,6 +35,7 @@ func Run(ctx context.Context, args []string, in io.Reader, out io.Writer) (found
 		faultydisk.Command: {3, func() error { return faultydisk.Serve(args[1], args[2], args[3], in, out) }},
 		SharedDisks:        {3, func() error { return faultydisk.ServeShared(args[1], args[2], args[3], in, out) }},
 		Unmount:            {1, func() error { return faultydisk.Unmount(args[1]) }},
+		Touch:              {1, func() error { return touch(args[1]) }},
 		Latency:            {2, func() error { return tcpproxy.Serve(ctx, args[1], args[2], in, out) }},
 	}[args[0]]
 	if !found {
@@ -42,4 +45,13 @@ func Run(ctx context.Context, args []string, in io.Reader, out io.Writer) (found
 		return true, fmt.Errorf("%s: got %d arguments, want %d", args[0], len(args)-1, command.arguments)
 	}
 	return true, command.run()
+}
+
+// touch changes a directory and leaves nothing in it.
+func touch(dir string) error {
+	created, err := os.MkdirTemp(dir, "")
+	if err != nil {
+		return err
+	}
+	return os.Remove(created)
 }
