@@ -33,6 +33,9 @@ func Snapshot(ctx context.Context, dir string, sizeBytes int64, valueBytes int) 
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return "", err
 	}
+	if _, err := Clean(dir, false); err != nil {
+		return "", fmt.Errorf("remove partial snapshots: %w", err)
+	}
 	var stat unix.Statfs_t
 	if err := unix.Statfs(dir, &stat); err != nil {
 		return "", fmt.Errorf("measure free space of %s: %w", dir, err)
@@ -40,11 +43,12 @@ func Snapshot(ctx context.Context, dir string, sizeBytes int64, valueBytes int) 
 	if free := int64(stat.Bavail) * int64(stat.Bsize); free < 2*sizeBytes { //nolint:unconvert // the field types vary by platform
 		return "", fmt.Errorf("generate snapshot: %s has %d bytes free, but %d are needed", dir, free, 2*sizeBytes)
 	}
-	tempDir, err := os.MkdirTemp(dir, ".making-*")
+	partial, err := newPartial(dir)
 	if err != nil {
 		return "", err
 	}
-	defer func() { err = errors.Join(err, os.RemoveAll(tempDir)) }()
+	tempDir := partial.Name()
+	defer func() { err = errors.Join(err, os.RemoveAll(tempDir), partial.Close()) }()
 	tempFile := filepath.Join(tempDir, "snapshot")
 	if err := save(ctx, filepath.Join(tempDir, "db"), tempFile, sizeBytes, valueBytes); err != nil {
 		return "", fmt.Errorf("generate snapshot of %d bytes: %w", sizeBytes, err)

@@ -3,13 +3,19 @@ package dataset
 import (
 	"bytes"
 	"crypto/sha256"
+	"errors"
 	"os"
+	"path/filepath"
+	"slices"
 	"testing"
 )
 
 func TestSnapshotIsCachedAndHasChecksum(t *testing.T) {
 	const size = 4 << 20
 	dir := t.TempDir()
+	if err := os.Mkdir(filepath.Join(dir, ".making-1"), 0o700); err != nil { // left by a killed process
+		t.Fatal(err)
+	}
 	path, err := Snapshot(t.Context(), dir, size, 1024)
 	if err != nil {
 		t.Fatal(err)
@@ -43,5 +49,25 @@ func TestLargeValuesDoNotInflateASnapshot(t *testing.T) {
 	}
 	if info, err := os.Stat(path); err != nil || info.Size() < size || info.Size() > 2*size {
 		t.Errorf("got %v, %v; want 4 to 8 MiB", info, err)
+	}
+}
+
+func TestCleanRemovesOnlyAbandonedPartialSnapshots(t *testing.T) {
+	dir := t.TempDir()
+	abandoned, abandonedErr := newPartial(dir)
+	inUse, inUseErr := newPartial(dir)
+	if err := errors.Join(abandonedErr, inUseErr, abandoned.Close()); err != nil {
+		t.Fatal(err)
+	}
+	defer inUse.Close() //nolint:errcheck // read-only
+	for _, dryRun := range []bool{true, false} {
+		removed, err := Clean(dir, dryRun)
+		_, statErr := os.Stat(abandoned.Name())
+		if err != nil || !slices.Equal(removed, []string{abandoned.Name()}) || (statErr == nil) != dryRun {
+			t.Errorf("dry run %t: got %q and %v, and then %v for %s", dryRun, removed, err, statErr, abandoned.Name())
+		}
+	}
+	if _, err := os.Stat(inUse.Name()); err != nil {
+		t.Error(err)
 	}
 }
