@@ -20,7 +20,7 @@ func Parse(text string) (Scenario, error) {
 	if root.Kind != yaml.MappingNode {
 		return Scenario{}, errorAt(root, "a scenario must have the key steps, followed by a list such as \"- kill: leader\"")
 	}
-	fields, err := fieldsOf(root, "key", append(settingFlags(), "name", "zones", "steps"))
+	fields, err := fieldsOf(root, "key", topLevelKeys())
 	if err != nil {
 		return Scenario{}, err
 	}
@@ -41,6 +41,8 @@ func Parse(text string) (Scenario, error) {
 	s.Steps, err = parseSteps(fields["steps"], s.Zones)
 	return s, err
 }
+
+func topLevelKeys() []string { return append(settingFlags(), "name", "zones", "steps") }
 
 func errorAt(node *yaml.Node, format string, args ...any) error {
 	return &Error{Line: node.Line, Text: fmt.Sprintf(format, args...)}

@@ -78,31 +78,61 @@ func earlierCause(lines []string, i int, problem string) (int, string) {
 		}
 		return i, problem
 	}
-	if node := misshapen(before); node != nil && node.Line-2 < i {
-		return node.Line - 2, misleads // parseLines adds a line, and lines count from 1
-	}
-	isValidWithout := func(i int) bool {
-		root, _ := parseLines(slices.Concat(lines[:i], lines[i+1:]))
-		steps := stepsOf(root)
-		return steps != nil && steps.Kind == yaml.SequenceNode
-	}
 	previous := i - 1
 	for previous >= 0 && emptyLine.MatchString(lines[previous]) {
 		previous--
 	}
-	if previous >= 0 && !isValidWithout(i) && isValidWithout(previous) {
+	if _, alone := firstProblem(lines[i : i+1]); alone == problem || previous < 0 {
+		return i, problem
+	}
+	if node := misshapen(before); node != nil {
+		return min(indexOf(node), previous), misleads
+	}
+	if strings.HasPrefix(problem, "mapping values") && lacksColon(lines[previous]) {
+		return previous, misleads
+	}
+	// The first item of a list or mapping sets the indentation, so a mistake in it shows only on the next one.
+	if steps := stepsOf(before); steps != nil && len(steps.Content) == 1 {
+		previous = min(indexOf(steps.Content[0]), previous)
+	}
+	if !isValidWithout(lines, i, i+1) && isValidWithout(lines, previous, i) {
 		return previous, misleads
 	}
 	return i, problem
 }
 
-// misshapen returns the root if it is a single value, or the value of steps if it is not a list. Otherwise, it returns nil.
+// indexOf returns the index of a node's line among those that were passed to parseLines.
+func indexOf(node *yaml.Node) int { return node.Line - 2 }
+
+// isValidWithout reports whether the file is valid YAML with a list of steps if lines[from:to] are removed.
+func isValidWithout(lines []string, from, to int) bool {
+	root, _ := parseLines(slices.Concat(lines[:from], lines[to:]))
+	steps := stepsOf(root)
+	return steps != nil && steps.Kind == yaml.SequenceNode
+}
+
+// lacksColon reports whether a line has no key, although it is not a list item that needs none.
+func lacksColon(line string) bool {
+	item, isItem := strings.CutPrefix(strings.TrimSpace(line), "- ")
+	word, _, _ := strings.Cut(strings.TrimSpace(item), " ")
+	word, _, _ = strings.Cut(word, ":")
+	takesValue := word != string(Compact) && slices.Contains(keywords(), word)
+	return !strings.Contains(item+" ", ": ") && (!isItem || takesValue)
+}
+
+// misshapen returns the node that keeps the start of a file from being a scenario: a root that is a single value, a value of steps that is
+// not a list, or an unknown last key. It returns nil if there is none.
 func misshapen(root *yaml.Node) *yaml.Node {
-	if root == nil || root.Kind == yaml.ScalarNode {
+	steps := stepsOf(root)
+	switch {
+	case root == nil || root.Kind == yaml.ScalarNode:
 		return root
-	}
-	if steps := stepsOf(root); steps != nil && steps.Kind != yaml.SequenceNode && !isNull(steps) {
+	case steps != nil && steps.Kind != yaml.SequenceNode && !isNull(steps):
 		return steps
+	case root.Kind == yaml.MappingNode && len(root.Content) > 0:
+		if last := root.Content[len(root.Content)-2]; !slices.Contains(topLevelKeys(), last.Value) {
+			return last
+		}
 	}
 	return nil
 }

@@ -22,6 +22,13 @@ func encodings(t *testing.T, text string) []string {
 func TestASyntaxErrorQuotesTheLineOfTheMistake(t *testing.T) {
 	// In each file, the line that starts with ! has the mistake.
 	for marked, part := range map[string]string{
+		"steps:\n- compact\n!kill: m1\n- heal: m1\n":                                 "dash",
+		"steps:\n!-backup:\n    name: a\n- compact\n":                                "dash",
+		"steps:\n!  - backup:\n      name: a\n- compact\n- compact\n":                "same number of spaces",
+		"steps:\n!- backup\n    name: a\n":                                           "colon",
+		"steps:\n- backup:\n!    name a\n    from: m1\n":                             "colon",
+		"zones:\n!  east:[m1]\n  west: [m2]\nsteps: [compact]\n":                     "colon",
+		"steps:\n  - compact\n!    kill: m1\n":                                       "dash",
 		"steps:\n  - backup: a\n  - kill: m1\n\n  # now\n!  heal: m1\n  - compact\n": "dash",
 		"name: a\nsteps:\n  - compact\n!  heal: m1":                                  "dash",
 		"steps:\n!  kill: m1\n  wait: 1s\n  - heal: m1\n":                            "dash",
