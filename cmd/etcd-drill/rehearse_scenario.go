@@ -127,6 +127,10 @@ func (r *rehearseCommand) readScenario(file string, flags *pflag.FlagSet) (drill
 			return drill.Spec{}, drill.Goals{}, spec.InScenarioFile(r.spec, &scenario.Error{Line: setting.Line, Text: err.Error()})
 		}
 	}
+	if err := checkRaftTiming(r.spec); err != nil {
+		mistake := &scenario.Error{Line: raftTimingLine(parsed.Settings), Text: err.Error()}
+		return drill.Spec{}, drill.Goals{}, spec.InScenarioFile(r.spec, mistake)
+	}
 	r.spec.Scenario = scenario.ToUTF8(text)
 	return r.spec, r.goals, r.spec.Check()
 }

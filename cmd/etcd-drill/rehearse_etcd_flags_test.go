@@ -1,0 +1,53 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	. "github.com/onsi/gomega"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/etcdtest"
+)
+
+func TestEtcdFlagsAreCheckedBeforeAnythingStarts(t *testing.T) {
+	t.Parallel()
+	files := map[string]string{
+		"unit.yaml":  "etcd-flag:\n- pre-vote=true\n- election-timeout=2s\nsteps: [compact]",
+		"ratio.yaml": "etcd-flag:\n- pre-vote=true\n- heartbeat-interval=300\nsteps: [compact]",
+	}
+	for args, want := range map[string]string{
+		"--scenario unit.yaml":                                  "unit.yaml:3: .*\n?.*election-timeout=2000",
+		"--scenario ratio.yaml":                                 "ratio.yaml:3: .*5 times",
+		"--etcd-flag election-timeout=2s":                       "election-timeout=2000",
+		"--etcd-flag election-timeout=60000":                    "at most 50000",
+		"--etcd-flag heartbeat-interval=0":                      "greater than 0",
+		"--etcd-flag quota-backend-bytes=2GB":                   `invalid value "2GB" for flag -quota-backend-bytes`,
+		"--etcd-flag snapshot-cuont=5":                          "not defined: -snapshot-cuont",
+		"--etcd-flag max-wals=few --etcd 3.5":                   `invalid value "few"`,
+		"--etcd-flag unsafe-no-fsync=yes --scenario ratio.yaml": `invalid boolean value "yes"`,
+	} {
+		NewWithT(t).Expect(requireExit(t, rehearseIn(t, files, "--dry-run "+args), exitUsage)).To(MatchRegexp(want), args)
+	}
+	for _, args := range []string{
+		"--etcd-flag election-timeout=0x200 --etcd-flag max-wals=1",
+		"--etcd-flag election-timeout=200 --etcd-flag heartbeat-interval=20",
+		"--etcd 3.5 --etcd-flag experimental-compaction-batch-limit=5 --etcd-flag v2-deprecation=not-yet",
+		"--etcd . --etcd-flag my-own=2s --etcd-flag feature-gates=MyOwn=true --etcd-flag election-timeout=200",
+	} {
+		requireExit(t, rehearseIn(t, nil, "--dry-run "+args), exitPassed)
+	}
+}
+
+func TestAFlagThatABuildRejectsIsQuoted(t *testing.T) {
+	etcdtest.SkipIfShort(t)
+	t.Parallel()
+	cmd := rehearseIn(t, nil, "--etcd . --members 1 --fault kill --etcd-flag my-own=1 --out run")
+	for _, name := range []string{"etcd", "etcdctl", "etcdutl"} {
+		if err := os.Symlink(cmd.Path, filepath.Join(cmd.Dir, name)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	NewWithT(t).Expect(requireExit(t, cmd, exitNoVerdict)).To(And(
+		ContainSubstring("flag provided but not defined: -my-own"), Not(ContainSubstring("grpc-proxy"))))
+}
