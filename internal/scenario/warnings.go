@@ -88,6 +88,11 @@ func (s Scenario) predict(run Run, random *rand.Rand) ([]warning, bool) {
 			}
 			revisions.apply(step, sim.state)
 		}
+		needsPeers := slices.Contains([]string{"slow-network", "lossy-network"}, step.Keyword())
+		if needsPeers && len(sim.state.members) == 1 {
+			p.warn(step.Line, "peers", "the run will have NO VERDICT, because %s has no effect on a member that has no peers. "+
+				"Use a larger cluster", step.Keyword())
+		}
 		hasRecovery = hasRecovery || step.EndsHistory() || sim.state.Quorum() == Lost
 		if waited < run.Timeout && waited+step.Wait >= run.Timeout {
 			p.warn(step.Line, "timeout", "the run will have NO VERDICT, because the waits up to this step take %s and --timeout is %s. "+

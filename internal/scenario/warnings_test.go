@@ -49,6 +49,8 @@ func TestACertainBadResultGetsAWarning(t *testing.T) {
 		{"backup: a; writes: 1; restore: a", Run{RPO: new(time.Duration(0))}, 4, "rpo is 0s"},
 		{"backup: a; wait: 6s; writes: 1; restore: a", Run{RPO: new(5 * time.Second)}, 5, "rpo is 5s"},
 		{"kill: follower; heal: all", Run{RTO: new(time.Minute)}, 0, "no recovery time"},
+		{"backup: a; restore: {name: a, members: 1}; slow-network: m1", Run{}, 4, "no peers"},
+		{"lossy-network: all", Run{Members: 1}, 2, "no peers"},
 		{"wait: 10m; wait: 5m; wait: 1s", Run{Timeout: 15 * time.Minute}, 3, "--timeout"},
 	} {
 		warnings := warningsFor(t, c.steps, c.run)
@@ -80,6 +82,7 @@ func TestAScenarioThatCanPassGetsNoWarning(t *testing.T) {
 		{"backup: a; writes: 1; kill: all; wait: 6s; restore: a", Run{RPO: new(5 * time.Second)}},
 		{"kill: quorum", Run{RTO: new(time.Minute)}},
 		{"backup: a; restore: a", Run{RTO: new(time.Minute)}},
+		{"slow-disk: m1; heal: m1; add: m2; slow-network: m1", Run{Members: 1}},
 		{"wait: 10m", Run{Timeout: 15 * time.Minute}},
 	} {
 		if warnings := warningsFor(t, c.steps, c.run); warnings != nil {
