@@ -177,7 +177,7 @@ func explainProblem(line, problem string) string {
 		return problem + ". Define the anchor first, or quote text that starts with *"
 	case strings.HasPrefix(problem, "control characters"):
 		return problem + ". Remove them"
-	case strings.Contains(problem, "escape") || strings.Contains(problem, "hexdecimal"):
+	case strings.Contains(problem, "escape") || strings.Contains(problem, "expected hex"):
 		return problem + ". Use single quotes for text that contains a backslash"
 	case secondColon.MatchString(line) && !strings.Contains(line, "{") || specialStart.MatchString(line):
 		return problem + ". Quote text that contains a colon or starts with a symbol, and put a step's options in braces"
