@@ -32,7 +32,7 @@ func (d *Drill) StartForApplication(ctx context.Context) (application.Cluster, e
 	if err != nil {
 		return nil, err
 	}
-	d.required = nil // each history declares its own
+	d.required = requiredForApplicationTest()
 	steps := &scenarioRun{runState: runState{drill: d}, engine: newEngine(d, nil), inGo: true}
 	steps.engine.app = clients
 	return &fixture{appClients: clients, steps: steps, first: cluster}, nil

@@ -84,7 +84,7 @@ func decisiveFields() map[string]verify.Check {
 // attachedFields returns the fields that are not in evidence.json, by type. They are read from other files, or derived from them.
 func attachedFields() map[string]string {
 	return map[string]string{
-		"Evidence": "Lost Ledger Discarded Interruptions CrashTest Histories",
+		"Evidence": "Lost Shortened Ledger Discarded Interruptions CrashTest Histories",
 		"Base":     "Keyspace Leases",
 		"Source":   "History Keyspace Leases",
 		"Member":   "History Keyspace SameHistory SameKeyspace Leases",

@@ -18,6 +18,11 @@ import (
 
 // spec.Required declares a run's checks before it starts. This file adds what only the run can know: the subjects, and further waivers.
 
+// requiredForApplicationTest returns the checks of a whole Go test with the user's application. Each history declares its own too.
+func requiredForApplicationTest() verify.Required {
+	return verify.Required{}.With(verify.CheckCrashTest).Waive(verify.OwnWorkload, verify.CheckCrashTest)
+}
+
 // forMembers returns the required checks with the cluster's members as the subjects of those that apply to each member.
 func forMembers(required verify.Required, cluster *harness.Cluster) verify.Required {
 	return required.For(namesOf(cluster), verify.CheckMembers, verify.CheckBump, verify.CheckIdentity, verify.CheckFence,

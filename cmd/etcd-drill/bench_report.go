@@ -52,11 +52,10 @@ func selectedBenchmark(args []string) (selected string) {
 
 // showBenchmark is showRun for a benchmark. It computes the statistics and the result again from the stored samples.
 func showBenchmark(folder artifacts.Folder, file string, out output) error {
-	stored, err := folder.ReadBenchmark()
+	result, err := benchmark.Load(folder)
 	if err != nil {
 		return err
 	}
-	result := benchmark.Analyze(stored)
 	if file == "-" {
 		return errors.Join(report.WriteBenchmarkHTML(os.Stdout, result), errorForResult(result.Result()))
 	}

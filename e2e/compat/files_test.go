@@ -96,11 +96,10 @@ func TestReleasedJSONFieldsRemain(t *testing.T) {
 
 func TestReleasedBenchmarkKeepsItsResult(t *testing.T) {
 	g := NewWithT(t)
-	stored, err := artifacts.Folder(filepath.Join(release080, "bench")).ReadBenchmark()
+	stored, err := benchmark.Load(artifacts.Folder(filepath.Join(release080, "bench")))
 	g.Expect(err).NotTo(HaveOccurred())
-	analyzed := benchmark.Analyze(stored)
-	g.Expect(analyzed.Result()).To(Equal(report.Passed))
-	g.Expect(analyzed.Configurations).To(And(HaveLen(3), Equal(stored.Configurations)))
+	g.Expect(stored.Result()).To(Equal(report.Passed))
+	g.Expect(stored.Configurations).To(And(HaveLen(3), HaveEach(HaveField("Samples", HaveLen(3)))))
 }
 
 // expectFieldsRemain checks that a released document keeps every value when it is decoded into a T and encoded again.

@@ -1,15 +1,19 @@
 package artifacts
 
 import (
+	"cmp"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
 // benchmark returns the path of a benchmark's samples and result. It is not named report.json, which has a different schema.
@@ -18,10 +22,31 @@ func (f Folder) benchmark() string { return filepath.Join(string(f), "bench.json
 // IsBenchmark reports whether the directory holds the result of a benchmark.
 func (f Folder) IsBenchmark() bool { return exists(f.benchmark()) }
 
+// StoreBenchmark writes a benchmark as JSON, with an inventory of its fields.
+func (f Folder) StoreBenchmark(b report.Benchmark) error {
+	b.Format = verify.Format
+	text, err := json.Marshal(b)
+	if err == nil {
+		b.Inventory, err = countBenchmark(text)
+	}
+	if err != nil {
+		return fmt.Errorf("write %s: %w", f.benchmark(), err)
+	}
+	return writeAtomically(f.benchmark(), func(w io.Writer) error { return report.WriteJSON(w, b) })
+}
+
+// countBenchmark returns the inventory for the given content of bench.json.
+func countBenchmark(text []byte) (map[string]int, error) {
+	var fields map[string]any
+	err := json.Unmarshal(text, &fields)
+	delete(fields, inventoryField)
+	return countFields(fields), err
+}
+
 // WriteBenchmark writes a benchmark as JSON, HTML and JUnit XML.
 func (f Folder) WriteBenchmark(b report.Benchmark) error {
 	return errors.Join(
-		writeAtomically(f.benchmark(), func(w io.Writer) error { return report.WriteJSON(w, b) }),
+		f.StoreBenchmark(b),
 		writeAtomically(f.junit(), func(w io.Writer) error { return report.WriteBenchmarkJUnit(w, b) }),
 		f.RenderBenchmark(b, ""),
 	)
@@ -38,11 +63,16 @@ func (f Folder) RenderBenchmark(b report.Benchmark, file string) error {
 	return writeAtomically(file, func(w io.Writer) error { return report.WriteBenchmarkHTML(w, b) })
 }
 
-// ReadBenchmark reads a stored benchmark, and checks that it can be analyzed.
-func (f Folder) ReadBenchmark() (report.Benchmark, error) {
-	var b report.Benchmark
-	if err := ReadJSON(f.benchmark(), &b); err != nil {
+// ReadBenchmark reads a stored benchmark, and checks that it can be analyzed. If a part of it has been lost, its Failure says so.
+func (f Folder) ReadBenchmark() (b report.Benchmark, err error) {
+	text, err := os.ReadFile(f.benchmark())
+	if err != nil {
 		return b, err
+	}
+	var stored struct{ Result report.Result }
+	found, err := countBenchmark(text)
+	if err := cmp.Or(err, json.Unmarshal(text, &b), json.Unmarshal(text, &stored)); err != nil {
+		return b, fmt.Errorf("read %s: %w", f.benchmark(), err)
 	}
 	if b.SchemaVersion != report.SchemaVersion {
 		return b, fmt.Errorf("read %s: %w %d", f.benchmark(), report.ErrSchema, b.SchemaVersion)
@@ -56,7 +86,36 @@ func (f Folder) ReadBenchmark() (report.Benchmark, error) {
 		}
 	}
 	b.Folder = string(f)
+	if b.Format == 0 && b.Inventory == nil {
+		b.Failure = cmp.Or(b.Failure, f.contradictionOfBenchmark(b, stored.Result))
+	} else if lost := lostFields(b.Inventory, found); lost != nil {
+		b.Failure = cmp.Or(b.Failure, describeLoss(f.benchmark(), lost...))
+	}
 	return b, nil
+}
+
+// contradictionOfBenchmark returns what shows that a benchmark without an inventory passes only because a part of it is missing, or "".
+func (f Folder) contradictionOfBenchmark(b report.Benchmark, stored report.Result) string {
+	if b.Result() != report.Passed {
+		return ""
+	}
+	if stored != report.Passed {
+		return describeContradiction(f.benchmark())
+	}
+	for _, testCase := range f.storedTestCases() {
+		kind, name, _ := strings.Cut(testCase.Name, " ")
+		hasConfiguration := slices.ContainsFunc(b.Configurations, func(c report.BenchConfiguration) bool { return c.Name == name })
+		lacksLimit := kind == "rto" && b.Limits.RTO == 0 || kind == "slowdown" && b.Limits.Slowdown == 0
+		switch {
+		case !testCase.passed():
+			return describeContradiction(f.junit())
+		case kind == "verify" && !hasConfiguration:
+			return describeLoss(f.benchmark(), "configurations")
+		case lacksLimit:
+			return describeLoss(f.benchmark(), "limits")
+		}
+	}
+	return ""
 }
 
 // isOldBenchmark reports whether the directory holds the reports of the benchmark with the given ID, which finished before the given time.

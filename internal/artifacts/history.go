@@ -104,10 +104,6 @@ func HistoryPage(dir string) string { return filepath.Join(dir, "history.html") 
 
 // IsRun reports whether dir is a run directory, with or without a result.
 func IsRun(dir string) bool {
-	for _, name := range []string{Folder(dir).Events(), Folder(dir).report(), Folder(dir).Evidence(), Folder(dir).Comparison()} {
-		if _, err := os.Stat(name); err == nil {
-			return true
-		}
-	}
-	return false
+	f := Folder(dir)
+	return slices.ContainsFunc([]string{f.Events(), f.report(), f.Evidence(), f.Comparison(), f.Manifest(), f.verdict()}, exists)
 }

@@ -18,6 +18,10 @@ type inventory struct {
 	Values map[string]int `json:"values"`
 	// Files lists the other evidence files, relative to the run directory.
 	Files []string `json:"files"`
+	// Sizes holds the size of each of those files in bytes. It is nil before format 7.
+	Sizes map[string]int64 `json:"sizes,omitempty"`
+	// Report is added when the report is written. It is nil before format 7.
+	Report *reportInventory `json:"report,omitempty"`
 }
 
 // inventoryField is the name of the inventory in evidence.json.
@@ -26,8 +30,13 @@ const inventoryField = "inventory"
 // withInventory returns the evidence as it is stored in the current format.
 func (f Folder) withInventory(ev verify.Evidence) (storedEvidence, error) {
 	ev.Format = verify.Format
-	stored := storedEvidence{Evidence: ev, Inventory: &inventory{Files: f.evidenceFiles(ev)}}
-	text, err := json.Marshal(stored)
+	files := f.evidenceFiles(ev)
+	stored := storedEvidence{Evidence: ev, Inventory: &inventory{Files: files, Sizes: f.sizesOf(files...)}}
+	var text []byte
+	var err error
+	if stored.Inventory.Report, err = f.listReport(); err == nil {
+		text, err = json.Marshal(stored)
+	}
 	if err == nil {
 		stored.Inventory.Values, err = f.countValues(text, ev.Interrupted)
 	}
@@ -65,7 +74,25 @@ func (f Folder) evidenceFiles(ev verify.Evidence) []string {
 	return files
 }
 
-// countValues returns inventory.Values for the given content of evidence.json. Of the inventory itself, only the files are counted.
+// sizesOf returns the sizes of those of the named files that exist in the run directory.
+func (f Folder) sizesOf(names ...string) map[string]int64 {
+	sizes := map[string]int64{}
+	for _, name := range names {
+		if info, err := os.Stat(filepath.Join(string(f), filepath.FromSlash(name))); err == nil {
+			sizes[name] = info.Size()
+		}
+	}
+	return sizes
+}
+
+// shortened returns the files that are now smaller than their listed sizes.
+func (f Folder) shortened(listed map[string]int64) []string {
+	names := slices.Sorted(maps.Keys(listed))
+	found := f.sizesOf(names...)
+	return slices.DeleteFunc(names, func(name string) bool { return found[name] >= listed[name] })
+}
+
+// countValues returns inventory.Values for the given content of evidence.json. Of the inventory itself, Values is not counted.
 func (f Folder) countValues(text []byte, interrupted bool) (map[string]int, error) {
 	var fields map[string]any
 	if err := json.Unmarshal(text, &fields); err != nil {
@@ -73,6 +100,11 @@ func (f Folder) countValues(text []byte, interrupted bool) (map[string]int, erro
 	}
 	if listed, ok := fields[inventoryField].(map[string]any); ok {
 		fields[inventoryField] = listed["files"]
+		for _, name := range []string{"sizes", "report"} {
+			if value, ok := listed[name]; ok {
+				fields[inventoryField+"."+name] = value
+			}
+		}
 	}
 	if interrupted && exists(f.Interrupted()) {
 		var interruptions any
@@ -81,11 +113,31 @@ func (f Folder) countValues(text []byte, interrupted bool) (map[string]int, erro
 		}
 		fields[filepath.Base(f.Interrupted())] = interruptions
 	}
+	return countFields(fields), nil
+}
+
+// countFields returns the result of valuesIn for each field of a JSON object.
+func countFields(fields map[string]any) map[string]int {
 	counts := map[string]int{}
 	for name, value := range fields {
 		counts[name] = valuesIn(value)
 	}
-	return counts, nil
+	return counts
+}
+
+// lostFields compares the counts that were stored with those that were found. A field that is not listed shows a loss in the inventory.
+func lostFields(listed, found map[string]int) (lost []string) {
+	for _, name := range slices.Sorted(maps.Keys(listed)) {
+		if found[name] < listed[name] {
+			lost = append(lost, name)
+		}
+	}
+	for name := range found {
+		if listed[name] == 0 && !slices.Contains(lost, inventoryField) {
+			lost = append(lost, inventoryField)
+		}
+	}
+	return lost
 }
 
 // valuesIn measures a decoded JSON value. Each value in it counts 2, and a null counts 1, so that both removing a value and replacing it
@@ -107,7 +159,8 @@ func valuesIn(value any) int {
 	return count
 }
 
-// findLost compares the stored evidence with its inventory and sets ev.Lost. If a file is missing, it marks the evidence as incomplete.
+// findLost compares the stored evidence with its inventory and sets ev.Lost and ev.Shortened. If a file is missing, it marks the
+// evidence as incomplete.
 func (f Folder) findLost(ev *storedEvidence) error {
 	if ev.Inventory == nil {
 		ev.Lost = []string{inventoryField}
@@ -121,16 +174,8 @@ func (f Folder) findLost(ev *storedEvidence) error {
 	if err != nil {
 		return err
 	}
-	for _, name := range slices.Sorted(maps.Keys(ev.Inventory.Values)) {
-		if found[name] < ev.Inventory.Values[name] {
-			ev.Lost = append(ev.Lost, name)
-		}
-	}
-	for name := range found {
-		if ev.Inventory.Values[name] == 0 && !slices.Contains(ev.Lost, inventoryField) {
-			ev.Lost = append(ev.Lost, inventoryField)
-		}
-	}
+	ev.Lost = lostFields(ev.Inventory.Values, found)
+	ev.Shortened = f.shortened(ev.Inventory.Sizes)
 	for _, name := range ev.Inventory.Files {
 		if !exists(filepath.Join(string(f), filepath.FromSlash(name))) {
 			ev.Incomplete = true

@@ -29,7 +29,7 @@ type Judgement struct {
 }
 
 // JudgeAgain verifies the run in the given directory again, and returns its report with the new verdict and the run's original targets. It
-// does not modify the directory.
+// does not modify the directory. If the report is missing or incomplete, the new report's Failure says so.
 //
 // Before format 4, evidence.json did not include incidents such as a member that exited. For those runs, the stored verdict is kept if it
 // is worse than the new one.
@@ -84,6 +84,7 @@ func (f Folder) newJudgement(verdict verify.Verdict, ev storedEvidence) (Judgeme
 	}
 	result.Report.StoredKind = result.Report.Kind()
 	result.Report = result.Report.AsObserved().HoldAgain()
+	f.withholdResult(&result, ev)
 	return result, nil
 }
 

@@ -82,7 +82,7 @@ func (f Folder) writeReport(r report.Report) error {
 		return err
 	}
 	writeJUnit := func(w io.Writer) error { return report.WriteJUnit(w, stored) }
-	return errors.Join(f.render(stored, f.htmlReport()), writeAtomically(f.junit(), writeJUnit))
+	return errors.Join(f.addReportToInventory(), f.render(stored, f.htmlReport()), writeAtomically(f.junit(), writeJUnit))
 }
 
 // render writes the HTML report to a file.

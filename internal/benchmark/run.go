@@ -29,14 +29,11 @@ type run struct {
 	checked string
 }
 
-// Run verifies each configuration once and then measures it. After an error, the result holds the samples so far, and its Failure says
-// why it stopped. The caller sets the result's run ID, directory and labels.
-func Run(ctx context.Context, plan Plan) (report.Benchmark, error) {
-	start := time.Now()
+func newRun(plan Plan) *run {
 	r := &run{Plan: plan}
 	r.result = report.Benchmark{
 		SchemaVersion: report.SchemaVersion,
-		Execution:     artifacts.NewExecution(start),
+		Execution:     artifacts.NewExecution(time.Now()),
 		Builds:        slices.Clone(plan.Builds),
 		Limits:        plan.Limits,
 		Looks:         len(plan.looks()),
@@ -45,6 +42,13 @@ func Run(ctx context.Context, plan Plan) (report.Benchmark, error) {
 		r.result.Backup = plan.Backup.Path
 	}
 	r.result.Configurations, r.sizes = plan.configurations()
+	return r
+}
+
+// Run verifies each configuration once and then measures it. After an error, the result holds the samples so far, and its Failure says
+// why it stopped. The caller sets the result's run ID, directory and labels.
+func Run(ctx context.Context, plan Plan) (report.Benchmark, error) {
+	r := newRun(plan)
 	err := r.prepare(ctx)
 	if err == nil {
 		err = r.sample(func(round int, configurations []int) error { return r.measureRound(ctx, round, configurations) })
@@ -52,7 +56,7 @@ func Run(ctx context.Context, plan Plan) (report.Benchmark, error) {
 	if err != nil {
 		r.result.Failure = cmp.Or(context.Cause(ctx), err).Error()
 	}
-	r.result.Elapsed = time.Since(start)
+	r.result.Elapsed = time.Since(r.result.Execution.StartedAt)
 	return Analyze(r.result), err
 }
 

@@ -27,11 +27,14 @@ type Benchmark struct {
 	Configurations []BenchConfiguration `json:"configurations"`
 	Comparisons    []BenchComparison    `json:"comparisons"`
 	Estimates      []BenchEstimate      `json:"estimates"`
-	// Failure is the reason why the run stopped early, if it did. Evidence is the directory of a verification that did not pass.
+	// Failure is the reason why the run stopped early or is incomplete, if so. Evidence is the directory of a verification that did not pass.
 	Failure  string `json:"failure,omitempty"`
 	Evidence string `json:"evidence,omitempty"`
 	// Warnings are those from the verification of the user's backup.
 	Warnings []string `json:"warnings,omitempty"`
+	// Format is the evidence format, and Inventory measures each field as it was stored. Release 0.8.0 has neither.
+	Format    int            `json:"format,omitempty"`
+	Inventory map[string]int `json:"inventory,omitempty"`
 }
 
 // BenchMachine describes the machine that ran a benchmark, and its load.

@@ -67,6 +67,9 @@ func (b Benchmark) environment() []fact {
 		}
 	}
 	m := b.Machine
+	if m.OS == "" { // the benchmark has not finished
+		return nil
+	}
 	facts := []fact{
 		{Label: "etcd", Value: strings.Join(builds, ", ")},
 		{Label: "Runtime", Value: cmp.Or(m.Engine, m.Runtime) + ", --dir " + m.Dir},

@@ -120,7 +120,10 @@ func (v Verdict) conclude(ev Evidence, crashTest *Verdict) Verdict {
 	if ev.Format < requiredFormat {
 		return v
 	}
-	comparesMembers := ev.Required.Has(CheckMembers) || ev.Required.Has(CheckInterruptions) || ev.Scenario != nil
+	if v.Outcome == Intact && len(ev.Shortened) > 0 {
+		v = v.withLost(ev.Shortened)
+	}
+	comparesMembers := ev.Required.Has(CheckMembers) || ev.Required.Has(CheckInterruptions) || ev.isDeclaredScenario()
 	if v.Outcome == Intact && !comparesMembers {
 		return v.prepend(Finding{Kind: NoEvidence, Outcome: Inconclusive, Text: "the evidence does not declare its required checks"})
 	}

@@ -18,6 +18,14 @@ type Scenario struct {
 	Finished bool `json:"finished"`
 }
 
+// declaredScenarioFormat is the first evidence format in which every scenario declares a check of its own, also in a Go test.
+const declaredScenarioFormat = 7
+
+// isDeclaredScenario reports whether the evidence is that of a scenario, and has the required checks that its format demands.
+func (ev Evidence) isDeclaredScenario() bool {
+	return ev.Scenario != nil && (len(ev.Required) > 0 || ev.Format < declaredScenarioFormat)
+}
+
 // judgeScenario implements Judge for a scenario.
 func judgeScenario(ev Evidence, out Output) (Verdict, error) {
 	var histories []Verdict
@@ -52,7 +60,8 @@ func CombineHistories(ev Evidence, histories []Verdict) Verdict {
 	}
 	slices.SortStableFunc(v.Findings, func(a, b Finding) int { return rank(a, v.Outcome) - rank(b, v.Outcome) })
 	v.Findings = v.Findings[:min(len(v.Findings), MaxFindings)]
-	if ev.Required.Has(CheckCrashTest) || v.Witness != ByApplication && len(histories) > 0 {
+	isDeclared := slices.ContainsFunc(ev.Required, func(q Requirement) bool { return q.Check == CheckCrashTest && q.Waived == "" })
+	if isDeclared || v.Witness != ByApplication && len(histories) > 0 {
 		crashTest := Requirement{Check: CheckCrashTest}
 		v = v.withResults([]Result{crashTest.result("", lastCrashTest(histories))})
 	}
@@ -139,6 +148,11 @@ func (j *judge) checkDiscarded() error {
 				return err
 			}
 			own.count(e)
+			if e.Seq != own.workerSeq[e.Worker]+1 && j.index.sequenceError == "" {
+				j.index.sequenceError = "the ledger of a later history has missing or duplicated entries"
+				j.findings.skip(claimPrefix, Finding{Kind: NoEvidence}, "%s", j.index.sequenceError)
+			}
+			own.workerSeq[e.Worker] = e.Seq
 			if e.Outcome != ledger.Acknowledged || !e.Owns {
 				continue
 			}

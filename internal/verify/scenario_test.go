@@ -12,7 +12,8 @@ func TestScenarioIsTheWorstOfItsHistories(t *testing.T) {
 	damaged := Verdict{}.prepend(Finding{Kind: Missing, Outcome: Damaged, Text: "gone"})
 	unproved := Verdict{}.prepend(Finding{Kind: NoEvidence, Outcome: Inconclusive})
 	combine := func(finished bool, histories ...Verdict) Verdict {
-		return CombineHistories(Evidence{Scenario: &Scenario{LastSteps: []string{"step 2", "step 4"}, Finished: finished}}, histories)
+		scenario := &Scenario{LastSteps: []string{"step 2", "step 4"}, Finished: finished}
+		return CombineHistories(Evidence{Required: Required{}.With(CheckCrashTest), Scenario: scenario}, histories)
 	}
 	for name, c := range map[string]struct {
 		got  Verdict
