@@ -28,18 +28,19 @@ import (
 // with each of its collectors failing in turn.
 func TestPassedRequiresEvidence(t *testing.T) {
 	etcdtest.SkipIfShort(t)
+	t.Run("benchmark", testBenchmarkRequiresEvidence)
 	for name, run := range workflows() {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			var mu sync.Mutex
-			collectors := map[string]bool{}
-			ctx := drill.WithCollectorHook(t.Context(), func(ctx context.Context, collector string) context.Context {
+			collectors := map[collector]bool{}
+			opts := testOptions(t)
+			ctx := drill.WithCollectorHook(t.Context(), func(ctx context.Context, name string) context.Context {
 				mu.Lock()
 				defer mu.Unlock()
-				collectors[collector] = true
+				collectors[collector{name: name, history: len(historiesOf(opts.Folder))}] = true
 				return ctx
 			})
-			opts := testOptions(t)
 			if result, err := run(ctx, t, opts); err != nil || result.Result() != report.Passed {
 				t.Fatalf("the healthy run did not pass: %v: %+v", err, result.Verdict)
 			}
@@ -47,23 +48,61 @@ func TestPassedRequiresEvidence(t *testing.T) {
 			if got := resultOf(dir); got != report.Passed || len(collectors) == 0 {
 				t.Fatalf("got %s for the stored run, which has the collectors %v", got, collectors)
 			}
+			histories := historiesOf(dir)
+			if strings.Contains(name, "scenario") && len(histories) != 2 {
+				t.Fatalf("got the histories %q, want 2", histories)
+			}
 			t.Run("without a field", func(t *testing.T) {
-				removeEachField(t, dir, artifacts.Folder(dir))
+				for _, f := range append(histories, artifacts.Folder(dir)) {
+					removeEachField(t, dir, f)
+				}
 				if name == "rehearsal" { // the crash test is the same in every workflow
 					removeEachField(t, dir, artifacts.Folder(dir).CrashTest())
 				}
 			})
 			t.Run("without a file", func(t *testing.T) { removeEachFile(t, dir) })
-			for collector := range collectors {
-				if name == "application restore" && slices.Contains([]string{"keys before the fault", "application"}, collector) {
-					continue // the same as after a restart, which is faster
-				}
-				if name == "rehearsal" || !slices.Contains([]string{"base", "probes", "compaction"}, collector) {
-					t.Run("failing "+collector, func(t *testing.T) { failCollector(t, run, collector) })
+			if name != "phases" { // a program that calls the phases writes no report
+				t.Run("without the report", func(t *testing.T) { removeReport(t, dir) })
+			}
+			for c := range collectors {
+				if c.isTestedIn(name) {
+					t.Run("failing "+c.String(), func(t *testing.T) { failCollector(t, run, c) })
 				}
 			}
 		})
 	}
+}
+
+// collector identifies a collector of evidence in one history of a scenario. The history is 0 in any other run.
+type collector struct {
+	name    string
+	history int
+}
+
+func (c collector) String() string {
+	return strings.TrimSuffix(fmt.Sprintf("%s in history %d", c.name, c.history), " in history 0")
+}
+
+// isTestedIn reports whether the named workflow is repeated with this collector failing.
+func (c collector) isTestedIn(workflow string) bool {
+	switch {
+	case c.history > 0:
+		return testsAll() || c == collector{name: "members", history: 1}
+	case workflow == "application restore" && slices.Contains([]string{"keys before the fault", "application"}, c.name):
+		return false // the same as after a restart, which is faster
+	}
+	return workflow == "rehearsal" || !slices.Contains([]string{"base", "probes", "compaction"}, c.name)
+}
+
+// testsAll reports whether `make test-all` runs the test. It then tries every collector and every nested field of a scenario's histories.
+func testsAll() bool { return os.Getenv("TEST_ALL") != "" }
+
+// historiesOf returns the directories of the histories that a scenario has started.
+func historiesOf(dir string) (histories []artifacts.Folder) {
+	for f := artifacts.Folder(dir); f.ScenarioHistory(len(histories) + 1).Exists(); {
+		histories = append(histories, f.ScenarioHistory(len(histories)+1))
+	}
+	return histories
 }
 
 // resultOf returns the result that `etcd-drill report` shows for a run directory.
@@ -76,16 +115,14 @@ func resultOf(dir string) report.Result {
 }
 
 // failCollector repeats a run in which every request of one collector fails.
-func failCollector(t *testing.T, run runFunc, collector string) {
+func failCollector(t *testing.T, run runFunc, failing collector) {
+	opts := testOptions(t)
 	ctx := drill.WithCollectorHook(t.Context(), func(ctx context.Context, name string) context.Context {
-		if name != collector {
+		if failing != (collector{name: name, history: len(historiesOf(opts.Folder))}) {
 			return ctx
 		}
-		ctx, cancel := context.WithCancelCause(ctx)
-		cancel(errors.New("injected failure"))
-		return ctx
+		return failedContext(ctx)
 	})
-	opts := testOptions(t)
 	if strings.Contains(t.Name(), "observation") {
 		opts.ReadyWithin = time.Second // an observation retries until then
 	}
@@ -95,27 +132,105 @@ func failCollector(t *testing.T, run runFunc, collector string) {
 	}
 }
 
-// removeEachFile removes each file of the run in turn, other than its logs and results.
+// failedContext returns a context in which every request fails.
+func failedContext(ctx context.Context) context.Context {
+	ctx, cancel := context.WithCancelCause(ctx)
+	cancel(errors.New("injected failure"))
+	return ctx
+}
+
+// removeEachFile removes each file of the run in turn, other than its logs and results. It also removes each history, and the first and
+// the last line of each file of records.
 func removeEachFile(t *testing.T, dir string) {
 	notEvidence := []string{
 		"drill.json", "verdict.json", "report.json", "events.jsonl", "lost.jsonl", "changed-keys.jsonl",
 		"operations.json",
 	}
+	for _, history := range historiesOf(dir) {
+		expectNoVerdictWithout(t, dir, string(history))
+	}
 	err := filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() || !strings.Contains(entry.Name(), ".json") || slices.Contains(notEvidence, entry.Name()) {
 			return err
 		}
-		if err := os.Rename(path, path+".away"); err != nil {
-			return err
+		expectNoVerdictWithout(t, dir, path)
+		original := must(os.ReadFile(path))(t)
+		lines := slices.Collect(bytes.Lines(original))
+		if filepath.Ext(path) != ".jsonl" || len(lines) == 0 {
+			return nil
 		}
-		if got := resultOf(dir); got != report.NoVerdict {
-			t.Errorf("without %s: got %s, want no verdict", strings.TrimPrefix(path, dir), got)
+		for which, rest := range map[string][][]byte{"first": lines[1:], "last": lines[:len(lines)-1]} {
+			if err := os.WriteFile(path, slices.Concat(rest...), 0o600); err != nil {
+				return err
+			}
+			if resultOf(dir) == report.Passed {
+				t.Errorf("the run passes without the %s line of %s", which, strings.TrimPrefix(path, dir))
+			}
 		}
-		return os.Rename(path+".away", path)
+		return os.WriteFile(path, original, 0o600)
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
+}
+
+// expectNoVerdictWithout checks that the run in dir has no verdict while a file or directory is missing.
+func expectNoVerdictWithout(t *testing.T, dir, path string) {
+	t.Helper()
+	if err := os.Rename(path, path+".away"); err != nil {
+		t.Fatal(err)
+	}
+	if got := resultOf(dir); got != report.NoVerdict {
+		t.Errorf("without %s: got %s, want no verdict", strings.TrimPrefix(path, dir), got)
+	}
+	if err := os.Rename(path+".away", path); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// removeReport removes the files that describe the run, and the report's steps, targets and time, in turn. It then leaves what a run leaves
+// if it is killed between its verdict and its report.
+func removeReport(t *testing.T, dir string) {
+	dir = copyRun(t, dir)
+	for _, name := range []string{"report.json", "drill.json", "events.jsonl", "scenario.yaml"} {
+		if _, err := os.Stat(filepath.Join(dir, name)); err == nil || name == "report.json" {
+			expectNoVerdictWithout(t, dir, filepath.Join(dir, name))
+		}
+	}
+	path := filepath.Join(dir, "report.json")
+	for _, r := range removals(decode(t, must(os.ReadFile(path))(t)), nil, "") {
+		isStep := strings.HasPrefix(r.path, ".scenario.steps[") && strings.Count(r.path, ".") == 2
+		if !isStep && !strings.HasPrefix(r.path, ".targets") && r.path != ".rto.totalNanoseconds" {
+			continue
+		}
+		if err := artifacts.WriteJSON(path, r.rest); err != nil {
+			t.Fatal(err)
+		}
+		if got := resultOf(dir); got != report.NoVerdict {
+			t.Errorf("without %s in report.json: got %s, want no verdict", r.path, got)
+		}
+	}
+	f := artifacts.Folder(dir)
+	var evidence verify.Evidence
+	err := errors.Join(os.Remove(path), os.Remove(filepath.Join(dir, "report.html")), os.Remove(filepath.Join(dir, "junit.xml")),
+		artifacts.ReadJSON(f.Evidence(), &evidence))
+	if err := errors.Join(err, f.WriteEvidence(evidence)); err != nil {
+		t.Fatal(err)
+	}
+	if got := resultOf(dir); got != report.NoVerdict {
+		t.Errorf("killed before the report: got %s, want no verdict", got)
+	}
+}
+
+// decode returns a JSON document with its numbers unchanged.
+func decode(t *testing.T, text []byte) (document any) {
+	t.Helper()
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	decoder.UseNumber()
+	if err := decoder.Decode(&document); err != nil {
+		t.Fatal(err)
+	}
+	return document
 }
 
 // removeEachField removes each field and list item in turn from the evidence in f, which belongs to the run in dir. It also stores the
@@ -129,13 +244,10 @@ func removeEachField(t *testing.T, dir string, f artifacts.Folder) {
 		if errors.Is(err, fs.ErrNotExist) && path == f.Interrupted() {
 			continue
 		}
-		var document any
-		decoder := json.NewDecoder(bytes.NewReader(original))
-		decoder.UseNumber()
-		if err := errors.Join(err, decoder.Decode(&document)); err != nil {
-			t.Fatal(err)
-		}
-		for _, r := range removals(document, typ, "") {
+		for _, r := range removals(decode(t, must(original, err)(t)), typ, "") {
+			if isHistory := strings.Contains(filepath.Base(string(f)), "history"); isHistory && r.isNested() && !testsAll() {
+				continue
+			}
 			if err := artifacts.WriteJSON(path, r.rest); err != nil {
 				t.Fatal(err)
 			}
@@ -165,6 +277,8 @@ type removal struct {
 	empty bool   // the part had its zero value
 	rest  any
 }
+
+func (r removal) isNested() bool { return strings.Count(r.path, ".") > 1 }
 
 // removals returns the document without each of its fields in turn, and without the last item of each list. typ is the document's Go type,
 // or nil if it is unknown.

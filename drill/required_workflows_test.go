@@ -41,10 +41,12 @@ func workflows() map[string]runFunc {
 		"backup check --restored": checkBackup(func(cluster *fetch.Living, file string) drill.UserBackup {
 			return drill.UserBackup{File: file, Restored: cluster}
 		}),
-		"application restore": rehearseApplication(recovery.RouteRestore),
-		"application restart": rehearseApplication(recovery.RouteRestart),
-		"observation":         observeRestart,
-		"phases":              callPhases,
+		"application restore":  rehearseApplication(recovery.RouteRestore),
+		"application restart":  rehearseApplication(recovery.RouteRestart),
+		"observation":          observeRestart,
+		"scenario":             runScenario,
+		"application scenario": runApplicationScenario,
+		"phases":               callPhases,
 	}
 }
 
@@ -116,10 +118,33 @@ func rehearseKubernetes(ctx context.Context, _ *testing.T, opts drill.Options) (
 }
 
 func rehearseApplication(route recovery.Route) runFunc {
+	s := smallSpec()
+	s.Route = route
+	return withApplication(s)
+}
+
+// fastElections shortens every start of a cluster.
+const fastElections = "heartbeat-interval=20 election-timeout=200"
+
+// runScenario has two histories. The second restores the first one's backup, so its evidence includes that history's ledger.
+func runScenario(ctx context.Context, _ *testing.T, opts drill.Options) (drill.Report, error) {
+	opts.Verify = nil
+	opts.Goals = drill.Goals{RTO: new(time.Hour), MaxLost: new(int64(1e9))}
+	s := scenarioSpec(1, "backup: a; kill: all; restore: a; restore: a")
+	s.EtcdFlags = fastElections
+	return drill.Rehearse(ctx, s, opts)
+}
+
+func runApplicationScenario(ctx context.Context, t *testing.T, opts drill.Options) (drill.Report, error) {
+	opts.Goals = drill.Goals{RTO: new(time.Hour)}
+	s := scenarioSpec(1, "app: change; backup: a; kill: all; restore: a; app: change; backup: b; restore: b")
+	return withApplication(s)(ctx, t, opts)
+}
+
+// withApplication returns a run of the spec with an application that writes two keys.
+func withApplication(s drill.Spec) runFunc {
 	return func(ctx context.Context, _ *testing.T, opts drill.Options) (drill.Report, error) {
-		s := smallSpec()
-		s.Route = route
-		s.EtcdFlags = "heartbeat-interval=20 election-timeout=200"
+		s.EtcdFlags = fastElections
 		s.App = &drill.App{Name: "test", Timeout: time.Minute}
 		opts.Verify = nil // the other workflows cover it
 		opts.App = func(ctx context.Context, step string, cluster drill.Recovered) error {
