@@ -110,9 +110,9 @@ func TestScenarioDeletesVerifiedData(t *testing.T) {
 func TestDiskHangsWhileTheApplicationIsIdle(t *testing.T) {
 	etcdtest.SkipIfShort(t)
 	t.Parallel()
-	flags := scenarioSpec(3, "")
+	flags := scenarioSpec(1, "")
 	flags.Fault = "hang-disk"
-	flags.Lose = faults.Follower
+	flags.Lose = faults.All
 	flags.Route = recovery.RouteRestart
 	for name, s := range map[string]drill.Spec{"flags": flags, "steps": scenarioSpec(1, "app: change; hang-disk: all; heal: all")} {
 		t.Run(name, func(t *testing.T) {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/harness/faultydisk"
@@ -38,24 +39,27 @@ func (hangDiskFault) Took(ctx context.Context, v Victim) error {
 	if err := checkDiskState(ctx, v, faultydisk.Hangs); err != nil {
 		return err
 	}
-	probe, err := v.Probe(ctx)
+	condition := await.Condition{Name: v.Name() + " to block on its disk", Timeout: effectTimeout}
+	return await.Until(ctx, condition, func(ctx context.Context) error { return checkReadHangs(ctx, v.Member, readTimeout) })
+}
+
+// checkReadHangs returns nil if a linearizable read gets no response within timeout. If it succeeds, the error wraps errResponded.
+func checkReadHangs(ctx context.Context, m *harness.Member, timeout time.Duration) error {
+	probe, err := m.Probe(ctx)
 	if err != nil {
 		return err
 	}
 	defer probe.Close()
-	condition := await.Condition{Name: v.Name() + " to block on its disk", Timeout: effectTimeout}
-	return await.Until(ctx, condition, func(ctx context.Context) error {
-		requestCtx, cancel := context.WithTimeout(ctx, readTimeout)
-		defer cancel()
-		_, err := probe.Read(requestCtx, harness.Linearizable)
-		if err == nil {
-			return fmt.Errorf("%s: %w", v.Name(), errResponded)
-		}
-		if await.Err(ctx) != nil || !errors.Is(requestCtx.Err(), context.DeadlineExceeded) { // only a read that had its full time counts
-			return err
-		}
-		return nil
-	})
+	requestCtx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	_, err = probe.Read(requestCtx, harness.Linearizable)
+	if err == nil {
+		return fmt.Errorf("%s: %w", m.Name(), errResponded)
+	}
+	if await.Err(ctx) != nil || !errors.Is(requestCtx.Err(), context.DeadlineExceeded) { // only a read that had its full time counts
+		return err
+	}
+	return nil
 }
 
 func (hangDiskFault) Heal(ctx context.Context, v Victim) error {

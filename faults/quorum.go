@@ -159,12 +159,15 @@ func observeNoSurvivors(ctx context.Context, o *Outage, urls map[string]string) 
 	return proof, group.Wait()
 }
 
-// observeRunningVictims returns a quorumKeptError if any victim responds to a status request within the outage's window.
+// observeRunningVictims returns a quorumKeptError if any victim responds to a request within the outage's window.
 func observeRunningVictims(ctx context.Context, o *Outage) error {
 	group, ctx := errgroup.WithContext(ctx)
 	for _, v := range o.victims {
 		group.Go(func() error {
 			err := checkUnresponsive(ctx, v.Member, o.window)
+			if errors.Is(err, errResponded) && o.Traits().FaultyDisks { // an idle member reports its status without its disk
+				err = checkReadHangs(ctx, v.Member, min(o.window, DefaultWindow))
+			}
 			if errors.Is(err, errResponded) {
 				return quorumKeptError{reason: err.Error()}
 			}
