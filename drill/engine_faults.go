@@ -107,7 +107,11 @@ func (e *engine) heal(ctx context.Context, names []string, before *scenario.Stat
 	if err := group.Wait(); err != nil {
 		return err
 	}
-	return e.startMembers(ctx, without(e.state.Running(), before.Running()))
+	if err := e.startMembers(ctx, without(e.state.Running(), before.Running())); err != nil {
+		return err
+	}
+	revived := without(names, slices.Concat(before.Responding(), without(e.state.Members(), e.state.Running())))
+	return e.confirmSeparated(ctx, revived, slices.Concat(e.state.Responding(), revived))
 }
 
 // startMembers starts members, of which there may be none, and makes the packet filter rules follow the state.
@@ -145,25 +149,24 @@ func (e *engine) filter(ctx context.Context, names []string) error {
 	return group.Wait()
 }
 
-// separate applies a new partition or cut, and checks that the named members do not reach the members beyond it.
+// separate applies a new partition or cut, and confirms it.
 func (e *engine) separate(ctx context.Context, names []string) error {
 	if err := e.filter(ctx, e.state.Running()); err != nil {
 		return err
 	}
-	silent := without(e.state.Members(), e.state.Responding())
+	return e.confirmSeparated(ctx, names, e.state.Responding())
+}
+
+// confirmSeparated confirms, as the partition fault does, that the named members do not reach those from which they are separated. Only
+// the links between active members can be confirmed. The others are confirmed when their member is healed.
+func (e *engine) confirmSeparated(ctx context.Context, names, active []string) error {
+	inactive := without(e.state.Members(), active)
 	group, ctx := errgroup.WithContext(ctx)
-	for _, m := range e.members(without(names, silent)) {
-		peers := e.members(without(e.state.SeparatedFrom(m.Name()), silent))
-		if len(peers) == 0 {
-			continue
+	for _, m := range e.members(without(names, inactive)) {
+		if peers := e.members(without(e.state.SeparatedFrom(m.Name()), inactive)); len(peers) > 0 {
+			victim := faults.Victim{Member: m, Victims: []*harness.Member{m}, Spared: peers}
+			group.Go(func() error { return faults.Partition(1).Injury().Took(ctx, victim) })
 		}
-		group.Go(func() error {
-			reached, err := m.Reaches(ctx, peers)
-			if i := slices.Index(reached, true); i >= 0 {
-				return fmt.Errorf("%s can still reach %s", m.Name(), peers[i].Name())
-			}
-			return err
-		})
 	}
 	return group.Wait()
 }
