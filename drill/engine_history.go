@@ -189,12 +189,7 @@ func (e *engine) closeHistory(ctx context.Context, runErr error) error {
 		verifyData = refuseToVerify
 	}
 	err := h.recordIncidents(ctx, runErr, verifyData)
-	seen := h.observations()
-	hasEarlyRevocation := slices.ContainsFunc(seen.LostLeases, verify.LostLease.Early)
-	hasFindings := seen.Failed() || err == nil && hasEarlyRevocation // as in recordObserved
-	if ctx.Err() == nil && hasFindings {
-		err = h.record(verify.Incident{Kind: verify.IncidentClients, Clients: &seen})
-	}
+	err = h.recordSeen(ctx, h.observations(), err)
 	for _, workload := range d.loads {
 		errs = append(errs, workload.spill.Close())
 	}
