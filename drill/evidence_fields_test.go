@@ -113,7 +113,7 @@ func otherFields() map[string]string {
 		"Permission":    "Type Key End",
 		"Alarm":         "Member Type",
 		"MemberSeat":    "ID Name PeerURLs Learner",
-		"Origin":        "Revision MinRevision Auth Shared Empty Keys Known Renumbered Duplicates DuplicateKey",
+		"Origin":        "Revision MinRevision Auth OldAuth Shared Empty Keys Known Renumbered Duplicates DuplicateKey",
 		"Member":        "Extent HashKV HashFrom NoHash Compacted Age Unread",
 		"Gap":           "Answered",
 		"Identity":      "Fresh OldCluster OldMembers PlannedCluster PlannedMembers Unplanned Rejoined",

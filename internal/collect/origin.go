@@ -35,6 +35,8 @@ func (r Reader) Origin(ctx context.Context, reference recovery.Source, evidence 
 	extractDir := artifacts.Folder(dir)
 	historyPath, keyspacePath := extractDir.DataFiles(artifacts.BackupName)
 	extraction := offline.Extraction{DigestKey: r.DigestKey, History: historyPath, Keyspace: keyspacePath}
+	extraction.Leases = extractDir.LeasesOf(artifacts.BackupName)
+	extraction.State = extractDir.State(artifacts.BackupName)
 	// A compaction keeps the latest record of each key. Extract those records too, so that the history can be replayed to any revision
 	// from the compaction point on.
 	allRecords := reference
@@ -43,6 +45,10 @@ func (r Reader) Origin(ctx context.Context, reference recovery.Source, evidence 
 		return err
 	}
 	oldHistory := extractDir.History(artifacts.BackupName)
+	var oldState ledger.State
+	if err := artifacts.ReadJSON(extraction.State, &oldState); err != nil {
+		return err
+	}
 
 	origin := evidence.Origin
 	preset := *origin
@@ -61,6 +67,7 @@ func (r Reader) Origin(ctx context.Context, reference recovery.Source, evidence 
 	}
 	origin.MinRevision = preset.MinRevision
 	origin.Auth = preset.Auth
+	origin.OldAuth = &oldState.Auth
 	if !bumped && !origin.Renumbered {
 		return nil
 	}

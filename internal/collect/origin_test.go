@@ -30,6 +30,8 @@ func TestOriginInACompactedCluster(t *testing.T) {
 	keysBefore, keysAfter := keysAt(t, client, before), keysAt(t, client, after)
 	_, err := client.Compact(t.Context(), revisions[2], clientv3.WithCompactPhysical())
 	check(t, err)
+	_, err = client.RoleAdd(t.Context(), "reader")
+	check(t, err)
 	reference := saveSnapshot(t, client)
 
 	// Key a was written before the compaction and overwritten after the backup, so only a compacted record has its restored value.
@@ -42,6 +44,9 @@ func TestOriginInACompactedCluster(t *testing.T) {
 	}
 	if evidence.Origin.Revision != after || !slices.Equal(stored, keysAfter) {
 		t.Errorf("got revision %d with keys %+v, want revision %d with keys %+v", evidence.Origin.Revision, stored, after, keysAfter)
+	}
+	if auth := evidence.Origin.OldAuth; auth == nil || len(auth.Roles) != 1 || auth.Roles[0].Name != "reader" {
+		t.Errorf("got the old cluster's users and roles %+v, want the role reader", auth)
 	}
 	if _, _, err := originOfBumped(t, reference, keysBefore); !errors.Is(err, errOriginCompacted) {
 		t.Errorf("backup from before the compaction: got %v, want %v", err, errOriginCompacted)

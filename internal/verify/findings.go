@@ -115,7 +115,7 @@ func (fs *findings) waive(check Check, subject string, reason Waiver) {
 // hasPassed reports whether anything was checked for the claim.
 func (fs *findings) hasPassed(claim string) bool {
 	for key, seen := range fs.checked {
-		if key.check.claim() == claim && (seen.count > 0 || seen.waiver != "") {
+		if key.check.claim() == claim && seen.count > 0 {
 			return true
 		}
 	}

@@ -59,6 +59,15 @@ func (j *judge) hashReference() (Member, bool) {
 	return j.ev.Restored[j.ev.referenceIndex()], true
 }
 
+// hashedAlone reports whether the only member has no HashKV to be compared with but its own.
+func (j *judge) hashedAlone() bool {
+	if len(j.ev.Restored) != 1 {
+		return false
+	}
+	_, betweenMembers := j.hashReference()
+	return betweenMembers
+}
+
 // referenceHashFrom returns the compaction revision at which the reference's HashKV starts.
 func (j *judge) referenceHashFrom() int64 {
 	if m, ok := j.hashReference(); ok {
@@ -69,8 +78,8 @@ func (j *judge) referenceHashFrom() int64 {
 
 // hashReferenceName returns the name of the backup or member whose HashKV the members are compared with.
 func (j *judge) hashReferenceName() string {
-	if j.ref.compactedAfterRestore() {
-		return "member " + j.ev.Restored[j.ev.referenceIndex()].Name
+	if m, ok := j.hashReference(); ok {
+		return "member " + m.Name
 	}
 	return j.ref.name()
 }

@@ -15,6 +15,8 @@ type Origin struct {
 	MinRevision int64 `json:"least"`
 	// Auth is set if the old cluster had authentication enabled.
 	Auth bool `json:"auth,omitempty"`
+	// OldAuth holds the old cluster's users and roles, or is nil if they were not read.
+	OldAuth *ledger.Auth `json:"oldAuth,omitempty"`
 	// Shared is set if other clients also write to the cluster, so that only the workload's keys are compared. The minimum revision is then
 	// the revision before the workload started.
 	Shared bool `json:"shared,omitempty"`

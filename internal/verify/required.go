@@ -109,6 +109,8 @@ const (
 	NeedsWebhook      Waiver = "needs-webhook"
 	NoTools           Waiver = "no-tools"
 	Benchmark         Waiver = "benchmark"
+	NoReference       Waiver = "no-reference"
+	StateNotKept      Waiver = "state-not-kept"
 )
 
 // Text describes the waiver. It returns "" for a value that is not one of the waivers.
@@ -136,6 +138,8 @@ func (w Waiver) Text() string {
 		NeedsWebhook:      "some of the group's objects need a conversion webhook",
 		NoTools:           "the runtime or the etcd build cannot run etcd's backup tools",
 		Benchmark:         "a benchmark only compares the members with the backup",
+		NoReference:       "there is no backup or other member to compare with",
+		StateNotKept:      "the restore is not known to have kept the old cluster's leases, users and roles",
 	}[w]
 }
 

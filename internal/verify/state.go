@@ -66,6 +66,36 @@ func (j *judge) checkState() error {
 		j.stateCounts.members++
 		j.findings.pass(CheckState, m.Name, 1)
 	}
+	return j.checkBaseline(want)
+}
+
+// checkBaseline checks the state of the member that the others were compared with, because their agreement says nothing about that
+// member. If that is not possible, it waives the check and records the reason for the claim.
+func (j *judge) checkBaseline(want *baseline) error {
+	if want.isBackup() {
+		return nil
+	}
+	var waiver Waiver
+	switch {
+	case j.ev.Origin != nil:
+		gaps, err := j.checkOriginState(j.ev.Restored[slices.IndexFunc(j.ev.Restored, func(m Member) bool { return m.State != nil })])
+		if err != nil {
+			return err
+		}
+		waiver = StateNotKept
+		j.stateGap = strings.Join(gaps, "; ")
+	case j.isOwnReference() && !j.requiresGrants():
+		waiver = NoReference
+		j.stateGap = "leases, users and alarms were not compared, because " + waiver.Text()
+		j.stateCounts.leases = 0
+	}
+	if j.stateGap != "" && j.findings.failures[claimState] == 0 {
+		for _, m := range j.ev.Restored {
+			if m.State != nil {
+				j.findings.waive(CheckState, m.Name, waiver)
+			}
+		}
+	}
 	return nil
 }
 
@@ -244,32 +274,52 @@ func (j *judge) stateClaim() Claim {
 		text = j.stateSummary(want)
 	}
 	claim := j.findings.claim(claimState, fmt.Sprintf("%d/%d members: %s", j.stateCounts.members, j.ev.Members, text))
-	return sampledIf(want.state.Auth.Cut, claim)
+	if claim.State != Disproved && j.stateGap != "" && j.findings.skipReason[claimState] == "" {
+		return skippedClaim(claimState, j.stateGap+j.memberListText())
+	}
+	return sampledIf(want.state.Auth.Cut || j.onlyGrantsCompared(), claim)
 }
 
 // stateSummary describes the state that was compared.
 func (j *judge) stateSummary(want *baseline) string {
 	auth := want.state.Auth
 	text := plural(j.stateCounts.leases, "lease")
-	if want.isBackup() {
+	if j.onlyGrantsCompared() {
+		return text + " checked against the ledger" + j.memberListText() + "; users and alarms were not compared, because " + NoReference.Text()
+	}
+	if want.isBackup() || j.ev.Origin != nil {
 		text += " with " + plural(j.stateCounts.keys, "key")
 	}
 	text += ", auth " + onOff(auth.Enabled)
 	if len(auth.Users)+len(auth.Roles) > 0 {
 		text += fmt.Sprintf(" with %s and %s", plural(len(auth.Users), "user"), plural(len(auth.Roles), "role"))
 	}
-	if len(want.state.Alarms) > 0 {
-		text += ", " + plural(len(want.state.Alarms), "alarm")
+	switch {
+	case j.ev.Origin != nil:
+		text += ", as in the old cluster; alarms were not compared with the old cluster's"
+	case len(want.state.Alarms) > 0:
+		text += ", " + plural(len(want.state.Alarms), "alarm") + ", as in " + want.name
+	default:
+		text += ", as in " + want.name
 	}
-	text += ", as in " + want.name
 	if j.stateCounts.expired > 0 {
 		text += fmt.Sprintf("; %s expired", plural(j.stateCounts.expired, "short-lived lease"))
 	}
 	if auth.Cut {
 		text += fmt.Sprintf("; only the first %d users and roles were compared", ledger.MaxNames)
 	}
-	if len(j.ev.Roster) > 0 {
-		text += "; member list as expected"
+	return text + j.memberListText()
+}
+
+// onlyGrantsCompared reports whether the ledger's leases are all that the state of the only member was compared with.
+func (j *judge) onlyGrantsCompared() bool {
+	return j.isOwnReference() && j.ev.Origin == nil && j.requiresGrants()
+}
+
+// memberListText returns the part of the state claim that describes the member list, if that was checked.
+func (j *judge) memberListText() string {
+	if len(j.ev.Roster) == 0 {
+		return ""
 	}
-	return text
+	return "; member list as expected"
 }
