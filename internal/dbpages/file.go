@@ -160,6 +160,13 @@ func metaAt(data []byte, offset int) (_ meta, ok bool) {
 	return m, binary.LittleEndian.Uint32(content) == metaMagic && sum.Sum64() == binary.LittleEndian.Uint64(content[metaChecksumOffset:])
 }
 
+// HasLostMeta reports whether one of the two meta pages is invalid. bbolt silently uses the other one.
+func (f *File) HasLostMeta() bool {
+	_, hasFirst := metaAt(f.data, 0)
+	_, hasSecond := metaAt(f.data, f.PageSize)
+	return !hasFirst || !hasSecond
+}
+
 // pageSizeOf returns the size in a meta page or, if both are lost, the size with which most pages start with their own ID. It returns 0 if
 // no size fits.
 func pageSizeOf(data []byte) (best int) {

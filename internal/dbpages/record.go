@@ -14,6 +14,7 @@ const (
 	// additional 't' (server/storage/mvcc/revision.go).
 	revisionBytes = 17
 	sectorBytes   = 512
+	blockBytes    = 4096
 )
 
 // Revision identifies a record. Sub counts the changes within a transaction from 0.
@@ -59,6 +60,8 @@ type Record struct {
 	IsTombstone            bool
 	// HasZeroSector is set if a whole disk sector of the record is zeros, which is either a lost write or the value's real content.
 	HasZeroSector bool
+	// HasZeroPage is set if a whole page is, or a whole block of the file system if that is smaller.
+	HasZeroPage bool
 }
 
 // IsPut reports whether the record sets a key.
@@ -142,7 +145,8 @@ func (f *File) Records(id PageID) iter.Seq[Record] {
 				return
 			}
 			r, _ := parseRecord(e) // the scan has counted the valid records
-			r.HasZeroSector = hasZeroSector(content, e)
+			r.HasZeroSector = hasZeroBlock(content, e, sectorBytes)
+			r.HasZeroPage = r.HasZeroSector && hasZeroBlock(content, e, min(f.PageSize, blockBytes))
 			if !yield(r) {
 				return
 			}
@@ -150,10 +154,10 @@ func (f *File) Records(id PageID) iter.Seq[Record] {
 	}
 }
 
-// hasZeroSector ignores a sector that starts with the element's last byte, because a Kubernetes object ends with a zero.
-func hasZeroSector(content node, e element) bool {
-	for at := (e.start + sectorBytes - 1) / sectorBytes * sectorBytes; at < e.end-1; at += sectorBytes {
-		if isZero(content[at : at+sectorBytes]) {
+// hasZeroBlock ignores a block that starts with the element's last byte, because a Kubernetes object ends with a zero.
+func hasZeroBlock(content node, e element, size int) bool {
+	for at := (e.start + size - 1) / size * size; at < e.end-1; at += size {
+		if isZero(content[at : at+size]) {
 			return true
 		}
 	}

@@ -32,6 +32,8 @@ type attempt struct {
 	otherVersion string
 	// rejections counts the transactions that the follower has rejected, although the cluster's etcd may have accepted them.
 	rejections uint64
+	// zeros is set only for the attempt that becomes the result.
+	zeros zeroPages
 }
 
 // hasReached reports whether the attempt has stopped at the target, if there is one.

@@ -60,6 +60,7 @@ func (r *replay) isObjectedTo(ctx context.Context, p plan) (bool, error) {
 // override records that the base is used despite an objection.
 func (b *base) override(objection string) {
 	b.isAudited = true
+	b.isForced = true
 	b.doubt = fmt.Sprintf("%s was used because of --force, but %s", shell.Path(b.name), objection)
 }
 

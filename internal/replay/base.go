@@ -47,6 +47,8 @@ type base struct {
 	// isAudited is set once a database without a checksum has been checked against the WAL. If that has not confirmed it, doubt says why.
 	isAudited bool
 	doubt     string
+	// isForced is set if the database is used despite an objection.
+	isForced bool
 	// suspicion is a sign of lost keys that an intact database can have too, or is empty.
 	suspicion string
 }

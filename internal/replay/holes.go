@@ -41,8 +41,12 @@ func (c *chain) holdBack(index uint64) {
 
 // refuseHoles returns the error for an attempt that has holes, with the command that accepts them.
 func (r *replay) refuseHoles(ctx context.Context, a attempt, result *Result) (err error) {
+	from := shell.Path(a.base.name)
+	if len(a.zeros.keys) > 0 {
+		from += ", in which " + a.zeros.describe()
+	}
 	reason := fmt.Errorf("%w from %s. Add a backup that the WALs continue or another member's data directory, if you have one",
-		ErrHoles, shell.Path(a.base.name))
+		ErrHoles, from)
 	remedies := []Remedy{r.remedyFor(a)}
 	if r.intact != nil {
 		var older []Remedy

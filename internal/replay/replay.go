@@ -239,6 +239,9 @@ func (r *replay) carryOut(ctx context.Context, c choice, result *Result) error {
 	if err != nil {
 		return err
 	}
+	if a.zeros, err = r.findZeroPages(ctx, a); err != nil {
+		return err
+	}
 	r.describe(a, result)
 	if c.note != "" {
 		result.Warnings = append(result.Warnings, c.note)

@@ -25,7 +25,9 @@ type Result struct {
 	Salvaged bool `json:"salvaged,omitempty"`
 	// MissingRevisions lists the holes in the result. The keys that were last written at those revisions are missing.
 	MissingRevisions []holes.Range `json:"missingRevisions,omitempty"`
-	WALs             []WAL         `json:"wals"`
+	// ZeroedKeys lists the keys whose value contains a whole page of zeros that nothing confirms. If Salvaged is set, they are missing.
+	ZeroedKeys []string `json:"zeroedKeys,omitempty"`
+	WALs       []WAL    `json:"wals"`
 	// Revision is the last revision that was recovered, and Entries is the number of Raft entries that were applied.
 	Revision int64 `json:"revision"`
 	Entries  int   `json:"entries"`
@@ -107,6 +109,10 @@ func (r *replay) describe(a attempt, result *Result) {
 	if a.base.suspicion != "" && len(result.CheckedAgainst) == 0 {
 		result.Warnings = append(result.Warnings, shell.Path(a.base.name)+" may have lost keys: "+a.base.suspicion)
 	}
+	if result.ZeroedKeys = a.zeros.keys; len(a.zeros.keys) > 0 {
+		result.Warnings = append(result.Warnings, fmt.Sprintf("in %s, %s. Unless the application wrote those zeros, the data is corrupt",
+			shell.Path(a.base.name), a.zeros.describe()))
+	}
 	if !a.base.isEmpty() && !a.base.source.Hashed() && len(result.CheckedAgainst) == 0 {
 		result.Warnings = append(result.Warnings, shell.Path(a.base.name)+" has no checksum, so a corrupt value in it cannot be detected")
 	}
@@ -123,6 +129,9 @@ func (r *replay) findDoubt(a attempt) string {
 	}
 	if len(a.base.holes) > 0 {
 		return holes.Describe(a.base.holes)
+	}
+	if a.zeros.isCorrupt && len(a.zeros.keys) > 0 {
+		return fmt.Sprintf("%s is corrupt, and %s", shell.Path(a.base.name), a.zeros.describe())
 	}
 	hasReached := a.hasReached(r.Before)
 	if a.doubt != "" && (!hasReached || a.usesTail()) {
