@@ -221,7 +221,7 @@ func (s situation) oldClusterNotices() []notice {
 				"member stops. %s", remain)}
 	case len(remaining) > 0 && s.oldWithQuorum() == nil:
 		return []notice{noticef(noticeOldMembers,
-			"The old cluster has no quorum. These old members are still running and can serve stale data until they stop: %s.", namesOf(remaining))}
+			"No old member that responds has quorum. These are still running and can serve stale data until they stop: %s.", namesOf(remaining))}
 	}
 	return nil
 }
@@ -269,6 +269,10 @@ func (s situation) localNotices() (notices []notice) {
 	if owner := s.otherOwner(); owner != "" {
 		notices = append(notices, noticef(noticeOtherMember,
 			"The local data belongs to member %s, but is about to be restored as %s. Check --name and --data-dir.", owner, s.self.Name))
+	}
+	if own, found := s.running.at(s.self.PeerURLs); found && !s.local.locked {
+		notices = append(notices, noticef(noticeOtherFiles,
+			"%s is running, but not on the files in this data directory. It keeps serving its current data until you stop it.", own.Name()))
 	}
 	if s.lacksWAL() && s.walSpecified {
 		notices = append(notices, noticef(noticeNoWAL,

@@ -153,7 +153,7 @@ func TestNotices(t *testing.T) {
 		"the plan's cluster":  {arrange: func(s *situation) { s.see("b", planCluster) }},
 		"an old survivor":     {func(s *situation) { s.see("b", oldCluster) }, []noticeKind{noticeOldMembers}},
 		"a forced rollback":   {func(s *situation) { s.force = true; s.see("b", oldCluster).Quorum = true }, []noticeKind{noticeForced}},
-		"another cluster":     {func(s *situation) { s.see("a", otherCluster) }, []noticeKind{noticeOtherCluster}},
+		"another cluster":     {func(s *situation) { s.see("a", otherCluster) }, []noticeKind{noticeOtherCluster, noticeOtherFiles}},
 		"same data as backup": {arrange: localRevision(100, true)},
 		"newer data":          {localRevision(101, true), []noticeKind{noticeNewerData}},
 		"a different history": {localRevision(101, false), []noticeKind{noticeOtherData}},

@@ -30,6 +30,7 @@ const (
 	noticeNewerMember  noticeKind = "newer member"
 	noticeOtherData    noticeKind = "other data"
 	noticeOtherMember  noticeKind = "other member"
+	noticeOtherFiles   noticeKind = "other files"
 	noticeNoWAL        noticeKind = "no WAL"
 	noticeHiddenWrites noticeKind = "hidden writes"
 	noticeNoWrites     noticeKind = "no writes"

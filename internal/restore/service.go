@@ -2,8 +2,10 @@ package restore
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
+	"net"
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/internal/node"
@@ -86,10 +88,10 @@ func (op *operation) startOld(ctx context.Context) error {
 	return nil
 }
 
-// settleTime is how long a unit must keep running to count as started. etcd reads its data first, and exits if it cannot use it.
+// settleTime is how long a unit must keep running at least. A member that has been removed responds briefly before it exits.
 const settleTime = 3 * time.Second
 
-// startUnit starts a unit whose data is not being verified, and checks that etcd does not exit.
+// startUnit starts a unit whose data is not being verified, and waits until etcd responds.
 func (op *operation) startUnit(ctx context.Context, unit *node.Unit) error {
 	if err := unit.StartEtcd(ctx); err != nil {
 		return err
@@ -97,12 +99,40 @@ func (op *operation) startUnit(ctx context.Context, unit *node.Unit) error {
 	if err := await.Pause(ctx, settleTime); err != nil {
 		return err
 	}
-	if err := unit.CheckRunning(ctx); err != nil {
+	peerURLs := op.Local.AdvertisedPeerURLs()
+	condition := await.Condition{Name: "etcd to respond", Interval: 500 * time.Millisecond, Timeout: startTimeout}
+	progress := func(message string) { op.linef("%s", message) }
+	err := await.Until(ctx, condition, node.WithProgress(condition.Name, progress, func(ctx context.Context) error {
+		if err := unit.CheckRunning(ctx); err != nil {
+			return await.Permanent(err)
+		}
+		return op.checkResponds(ctx, peerURLs)
+	}))
+	switch {
+	case err != nil:
 		return fmt.Errorf("%w. Check `%s`, and run the command again", err, unit.LogCommand())
+	case len(peerURLs) == 0:
+		op.linef("%s is active, but etcd's peer URL is unknown. To check that etcd has started, run `etcd-drill diagnose`.", unit.Name)
+	default:
+		op.linef("etcd is running. The cluster may not have quorum yet.")
 	}
-	op.linef("etcd is running. The cluster may not have quorum yet.")
 	op.showStartLimit()
 	return nil
+}
+
+// checkResponds returns an error if there are peer URLs, and nothing responds at any of them. etcd serves them only once it has loaded its
+// data, which can take minutes and can fail, so even a rejected certificate shows that it has.
+func (op *operation) checkResponds(ctx context.Context, peerURLs []string) (silence error) {
+	for _, peerURL := range peerURLs {
+		_, err := op.Credentials.IdentifyPeer(ctx, peerURL)
+		alert, _ := errors.AsType[*net.OpError](err)
+		isRejected := alert != nil && alert.Op == "remote error" || errors.As(err, new(*tls.CertificateVerificationError)) // see crypto/tls
+		if err == nil || isRejected {
+			return nil
+		}
+		silence = fmt.Errorf("%s: %w", peerURL, err)
+	}
+	return silence
 }
 
 // showStartLimit warns that systemd will not wait for quorum indefinitely.
