@@ -168,7 +168,7 @@ func (c *diagnoseCommand) checkDirectories() (err error) {
 		}
 	}
 	dir := c.discovery.DataDir
-	if _, err := os.Stat(filepath.Join(dir, "snap")); err == nil {
+	if _, err := os.Stat(filepath.Join(dir, "snap")); err == nil && strings.HasPrefix(filepath.Base(dir), "member") {
 		return fmt.Errorf("%s is a member directory. Specify the data directory that contains it, such as %s",
 			shell.Path(dir), shell.Path(filepath.Dir(dir)))
 	}

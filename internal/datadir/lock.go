@@ -163,9 +163,11 @@ func (s *lockSet) evictWaiter(ctx context.Context, db string) error {
 // VisibleLock reports whether the kernel lists a lock on the member's database, and which process has taken it. pid is not positive if
 // that is unknown. Unlike CheckUnlocked, it does not open the file. It misses a lock that is held in a different PID namespace, and works
 // only on Linux.
-func VisibleLock(layout Layout) (pid int, isLocked bool) {
+func VisibleLock(layout Layout) (pid int, isLocked bool) { return visibleLock(layout.DB()) }
+
+func visibleLock(path string) (pid int, isLocked bool) {
 	var stat unix.Stat_t
-	if unix.Stat(layout.DB(), &stat) != nil {
+	if unix.Stat(path, &stat) != nil {
 		return 0, false
 	}
 	locks, _ := os.ReadFile("/proc/locks") // without it, no lock is visible

@@ -24,6 +24,9 @@ func Decide(f Facts) Diagnosis {
 		Alarms:    memberstatus.Alarms(c.alarms),
 		Members:   append([]Member{}, c.members...),
 	}
+	if len(d.Alarms) == 0 {
+		d.Alarms = c.storedAlarms()
+	}
 	if c.hasStray {
 		d.Occupied = c.occupiedURLs
 	}
@@ -55,8 +58,13 @@ func Decide(f Facts) Diagnosis {
 	if slices.Contains([]Condition{Degraded, MembersDown, MemberNotStarted, QuorumLost, NoDatabase, Partition, Unknown}, d.Condition) {
 		d.Steps = append(c.stopImpostors(), d.Steps...)
 	}
+	d.Summary += c.describeStoredAlarms()
 	d.Steps = c.vet(slices.Concat(c.protect(d.Condition), c.askForName(), d.Steps))
 	d.Notes = append(c.notes(d.Condition), c.usageNotes(d.Steps)...)
+	if c.Host == nil && f.Host != nil && f.Host.Data.Use.OpenDB != "" {
+		d.Notes = append(d.Notes, fmt.Sprintf("An etcd on this host runs on files that are no longer in %s, so a restart would lose its "+
+			"data. First save a snapshot from it.", shell.Path(f.Host.DataDir)))
+	}
 	return d
 }
 
@@ -120,6 +128,8 @@ func (c cluster) unknown() (string, []Step) {
 	case c.hasOtherFiles:
 		return "The cluster that responds is healthy, but it is not the one that this host's data and settings describe.",
 			[]Step{{Text: "Check the addresses and the data directory. To examine only the files, specify --data-dir and no URLs."}}
+	case c.mayBeDetached():
+		return c.resolveDoubt()
 	case len(c.strangers()) > 0:
 		return fmt.Sprintf("The listed members are healthy, but none of them responds at %s.", series(c.strangers())),
 			[]Step{{Text: "Check the URLs. If they are correct, run `etcd-drill diagnose` on those hosts."}}
@@ -298,6 +308,9 @@ func (c cluster) fixDisk() (string, []Step) {
 }
 
 func (c cluster) fixSettings() (string, []Step) {
+	if c.isDetached() {
+		return c.rescue()
+	}
 	var steps []Step
 	for _, p := range c.wrongSettings() {
 		steps = append(steps, c.control("fix-"+string(p.Kind), p.Text+".", p.Fix))
@@ -307,19 +320,12 @@ func (c cluster) fixSettings() (string, []Step) {
 		return fmt.Sprintf("%s does not look like a member's data directory.", shell.Path(c.Host.DataDir)), steps
 	case len(steps) > 0:
 		return "The member on this host cannot start correctly with its current settings.", append(steps, c.again())
-	case len(c.occupiedURLs) == 0:
-		return "The other members cannot reach " + c.Host.Name + " at the address in the member list.", []Step{c.update(), c.again()}
+	case len(c.occupiedURLs) > 0:
+		return c.rescue()
+	case len(c.misplaced()) > 0:
+		return c.putInPlace()
 	}
-	summary := fmt.Sprintf("The etcd that responds at %s does not use the data in %s.", series(c.occupiedURLs), shell.Path(c.Host.DataDir))
-	find := Step{Text: "Find that process with `ss -ltnp`. If it is a different etcd, stop it, or give one of the two other ports. If it is " +
-		"this member, its data directory has been deleted or its setting has changed, and it must not restart on the wrong data."}
-	if c.hasStray {
-		return summary, []Step{find, c.again()}
-	}
-	stop := c.control("stop", "If the data directory has been deleted, stop the member. The snapshot can serve as a backup.",
-		c.Host.Commands.Stop)
-	stop.Alternative = true
-	return summary, append(c.saveSnapshots(members{c.members.local()}), find, stop, c.again())
+	return "The other members cannot reach " + c.Host.Name + " at the address in the member list.", []Step{c.update(), c.again()}
 }
 
 // logCommand returns the command that shows the local member's log, in parentheses, or "".

@@ -2,7 +2,6 @@ package diagnose
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"sync"
 	"time"
@@ -21,6 +20,8 @@ const (
 	Timeout = 13 * time.Second
 	// retryTime must remain for another look at a cluster whose state may be temporary. It covers one unanswered request.
 	retryTime = 6 * time.Second
+	// relockTime is the time that etcd gets to lock a database that it has just replaced.
+	relockTime = 500 * time.Millisecond
 	// maxHashedBytes is the size of the largest database whose hash is requested. A member delays writes while it computes a hash.
 	maxHashedBytes = 512 << 20
 )
@@ -77,8 +78,8 @@ func (f *Facts) explore(ctx context.Context, o Options, examined func() *Host) {
 	// The WAL may list more members than the database, and a response may show that the user means this host's cluster.
 	peerURLs, clientURLs = f.addresses()
 	f.addResponses(o.Credentials.Explore(ctx, f.unasked(peerURLs), f.unasked(clientURLs)))
-	if len(f.occupied()) > 0 && errors.Is(datadir.CheckUnlocked(f.Host.layout()), datadir.ErrLocked) { // etcd has started meanwhile
-		f.Host.Data = lookAtMember(ctx, o, f.Host.layout())
+	if c := f.cluster(); len(c.occupiedURLs) > 0 || c.isDetached() || c.mayBeDetached() {
+		f.confirmUse(ctx, o)
 	}
 	if list := f.cluster().members; len(list) == 1 && list[0].Local && !o.FilesOnly {
 		f.addGuesses(ctx, o, o.Local.Callers())
@@ -86,6 +87,24 @@ func (f *Facts) explore(ctx context.Context, o Options, examined func() *Host) {
 		f.addGuesses(ctx, o, f.Host.peerURLsAt(f.URLs))
 	}
 	f.addRevisions(ctx, o)
+}
+
+// confirmUse looks at this host's files again if their locks have changed. etcd may have started since the first look, or may have
+// released its database only for a moment.
+func (f *Facts) confirmUse(ctx context.Context, o Options) {
+	h := *f.Host
+	if await.Pause(ctx, relockTime) != nil {
+		return
+	}
+	data, ok := Begin(ctx, func() Data {
+		if use, err := datadir.ObserveUse(h.layout()); err == nil && use.Equal(h.Data.Use) {
+			return h.Data
+		}
+		return lookAtMember(ctx, o, h.layout())
+	})()
+	if ok {
+		f.Host.Data = data
+	}
 }
 
 // addresses returns the URLs at which to start looking for members.

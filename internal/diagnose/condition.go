@@ -97,7 +97,7 @@ func (c cluster) condition() Condition {
 		return MembersDown
 	case !c.members.hasQuorum() && c.hasSeveralClusters():
 		return Split
-	case differ(c.Hashes) && len(c.members.in(Corrupt)) == 0:
+	case c.hasDifferences() && len(c.members.in(Corrupt)) == 0:
 		return Inconsistent
 	case c.mayOverlookSurvivor(condition):
 		return Unknown
@@ -119,7 +119,7 @@ func (c cluster) condition() Condition {
 		return CorruptAlarm
 	case c.hasAlarm("CORRUPT"):
 		return Inconsistent
-	case len(c.members.where(Member.responds)) == 0 || len(c.strangers()) > 0:
+	case len(c.members.where(Member.responds)) == 0 || len(c.strangers()) > 0 || c.mayBeDetached():
 		return Unknown
 	}
 	return Healthy
@@ -158,6 +158,8 @@ func (c cluster) hostCondition() Condition {
 	switch {
 	case h.Data.Unfinished:
 		return UnfinishedRestore
+	case c.isDetached(): // the advice for any other problem may include a restart
+		return BadSettings
 	case len(c.problems(node.ProblemCertificate, node.ProblemClient)) > 0:
 		return Certificates
 	case h.Data.Full != "":
@@ -166,7 +168,7 @@ func (c cluster) hostCondition() Condition {
 		return Unknown
 	case h.Data.Err != nil && !errors.Is(h.Data.Err, fs.ErrPermission) && !isServing:
 		return DiskError
-	case len(c.wrongSettings()) > 0:
+	case len(c.wrongSettings()) > 0, len(c.misplaced()) > 0:
 		return BadSettings
 	}
 	return ""

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -31,6 +32,9 @@ func (c cluster) restartSteps() []Step {
 	h := c.Host
 	local := c.members.local()
 	blamesData := Step{Text: "If the log blames its data:", Script: c.diagnoseHere(members{local}), Alternative: true}
+	if slices.Contains(c.storedAlarms(), "NOSPACE") {
+		blamesData.Text = "If the log blames its data, and not only a lack of space:"
+	}
 	switch d := h.Distribution; {
 	case local.is(Hung) && h.Data.Holder.isForeign():
 		return []Step{{Text: fmt.Sprintf("etcd cannot start while %s has locked its database, so a restart will not help. Unless that "+
@@ -52,16 +56,24 @@ func (c cluster) restartSteps() []Step {
 		step.Text += fmt.Sprintf(" The unit %s runs it (`systemctl restart %[1]s`).", h.Supervisor.Unit)
 	}
 	blamesData.Text = "If it fails again, read its log" + c.logCommand() + ". " + blamesData.Text
-	return []Step{step, blamesData, c.again()}
+	return slices.Concat([]Step{step}, c.alarmSteps(), []Step{blamesData, c.again()})
 }
 
 // hasFailedAgain reports whether the log shows that etcd has just been restarted after an exit, and has exited again.
 func (c cluster) hasFailedAgain() bool {
 	exit := c.Host.Failure.Exit
-	if exit.IsRequested || exit.Time.IsZero() {
+	if exit.IsRequested || exit.Time.IsZero() || c.Host.Data.wasSetAsideAfter(exit.Time) {
 		return false
 	}
 	return c.Now.Sub(exit.Time) < recently && exit.Time.Sub(exit.Previous) < recently
+}
+
+// wasSetAsideAfter reports whether a script has set aside the files that the member had at a time.
+func (d Data) wasSetAsideAfter(t time.Time) bool {
+	return slices.ContainsFunc(d.Kept, func(dir string) bool {
+		moved, err := time.Parse(stampLayout, strings.TrimPrefix(filepath.Base(dir), oldDataPrefix))
+		return err == nil && moved.After(t)
+	})
 }
 
 // findCause returns the advice for an etcd that keeps exiting.

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/harness/identity"
+	"github.com/etcd-drill/etcd-drill/internal/datadir"
 	"github.com/etcd-drill/etcd-drill/internal/node"
 	"github.com/etcd-drill/etcd-drill/internal/probe"
 	"github.com/etcd-drill/etcd-drill/internal/sys/metrics"
@@ -89,6 +90,9 @@ type Data struct {
 	// Locked is set if etcd is running, or if a different process has locked the database. The database has then not been read.
 	Locked bool
 	Holder Process
+	// Use says which of the files a process is using. UseErr is why that is unknown.
+	Use    datadir.Use
+	UseErr error
 	HasDB  bool
 	HasWAL bool
 	// Unfinished is set if a restore or an undo has been interrupted.
@@ -108,6 +112,13 @@ type Data struct {
 	Inconsistent bool
 	// Suspicion describes a sign of lost keys that an intact database can have too.
 	Suspicion string
+	// Alarms holds the types of the alarms that are active in the files, and Version is their cluster version, which may be empty.
+	Alarms  []string
+	Version string
+	// IsPristine is set if the files are as a restore has left them, because they have never received an entry from a leader.
+	IsPristine bool
+	// Misplaced lists the files in the data directory that etcd does not use.
+	Misplaced []Misplaced
 	// Holds is what the files still contain, whether or not the member can start.
 	Holds Holdings
 	// Full is a directory whose file system lacks the space for another WAL file.

@@ -64,6 +64,14 @@ func lookAtMember(ctx context.Context, o Options, layout datadir.Layout) (d Data
 	if running.Locked && mayBeLocked {
 		d = running
 	}
+	use, useErr := datadir.ObserveUse(layout)
+	if use.OpenDB != "" { // the files in the directory can at most suggest which member that is
+		d = Data{Locked: true, Member: cmp.Or(running.Member, d.Member), Cluster: cmp.Or(running.Cluster, d.Cluster)}
+		d.ListedURLs = running.ListedURLs
+	}
+	d.Use = use
+	d.UseErr = useErr
+	d.Misplaced = findMisplaced(layout)
 	if d.Locked && pid > 0 {
 		name, _ := os.ReadFile(fmt.Sprintf("/proc/%d/comm", pid)) // the process may have exited; its arguments may have secrets
 		d.Holder = Process{PID: pid, Name: strings.TrimSpace(string(name))}
@@ -182,6 +190,9 @@ func (d Data) verify(ctx context.Context, layout datadir.Layout, worker offline.
 	}
 	d.Member = cmp.Or(d.Member, files.WAL.Member) // the first file may be the corrupt one
 	d.Cluster = cmp.Or(d.Cluster, files.WAL.Cluster)
+	d.Alarms = files.Alarms()
+	d.Version = files.Version()
+	d.IsPristine = files.WAL.Restored && files.WAL.Last().Term <= 1
 	_, whyNoStart := files.WouldStart()
 	if d.Damage = cmp.Or(files.WALProblem(), whyNoStart); files.WALProblem() == "" && files.Database.IsCorrupt() {
 		d.Damage = "its database is corrupt"

@@ -192,6 +192,8 @@ func (c *cluster) stateOfData(m Member) (state State, detail string) {
 		return NoData, "its data belongs to a separate cluster of one member"
 	case c.Host.hasStartedEmpty() && !m.unstarted:
 		return NoData, "it has started without its data"
+	case d.IsPristine && c.view.running && !m.unstarted: // a restore with the cluster's token repeats its IDs
+		return NoData, "its files have been restored since it last ran in this cluster"
 	case !d.HasDB:
 		return Corrupt, "it has a WAL but no database"
 	case d.Damage != "":

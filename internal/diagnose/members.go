@@ -31,6 +31,8 @@ type cluster struct {
 	// deleted. Responses then lacks that etcd.
 	occupiedURLs []string
 	hasStray     bool
+	// occupant is that etcd, if hasStray is set.
+	occupant Member
 	// hasOtherFiles is set if the user means files that belong to no member of this cluster.
 	hasOtherFiles bool
 	// hasUnnamedFiles is set in addition if that is only because the files do not identify their member.
@@ -43,9 +45,14 @@ type cluster struct {
 func (f Facts) cluster() cluster {
 	c := cluster{Facts: f, occupiedURLs: f.occupied()}
 	if len(c.occupiedURLs) > 0 {
-		own := viewOf(f.responseOf(f.Host.PeerURLs, f.Host.ClientURLs))
+		r := f.responseOf(f.Host.PeerURLs, f.Host.ClientURLs)
+		own := viewOf(r)
 		name := fetch.Listed(own.status().List, own.owner()).GetName()
 		c.hasStray = f.Host.Data.HasWAL || name != "" && name != f.Host.Name
+		c.occupant = Member{Name: name, ClientURL: r.ClientURL, State: NoQuorum, needsLogin: r.NeedsLogin, response: r}
+		if r.Quorum {
+			c.occupant.State = Serving
+		}
 	}
 	if c.hasStray {
 		c.Responses = withoutServers(f.Responses, c.occupiedURLs)
@@ -64,6 +71,9 @@ func (f Facts) cluster() cluster {
 	}
 	c.addHost()
 	c.addOutsiders()
+	if i := slices.IndexFunc(c.members, func(m Member) bool { return m.Local }); i >= 0 && c.isDetached() {
+		c.members[i].Detail = cmp.Or(c.members[i].Detail, "it does not run on the files in its data directory")
+	}
 	c.compareData()
 	for i, m := range c.members {
 		isAbsent := !m.running && m.is(Down, Silent, NotStarted, Stopped, Hung, Ahead, Unchecked)
@@ -262,15 +272,11 @@ func (c cluster) isLinked(m Member) bool {
 func (c *cluster) compareData() {
 	for i := range c.members {
 		m := &c.members[i]
-		own, compared := c.Hashes[m.ID]
-		others := c.members.where(func(other Member) bool {
-			hash, found := c.Hashes[other.ID]
-			return found && hash != own
-		})
+		others := c.members.where(func(other Member) bool { return c.differ(*m, other) })
 		isOutvoted := others.has(func(other Member) bool {
-			return len(others.where(func(o Member) bool { return c.Hashes[o.ID] == c.Hashes[other.ID] })) >= c.members.majority()
+			return len(others.voters().where(func(o Member) bool { return c.canCompare(o, other) && !c.differ(o, other) })) >= c.members.majority()
 		})
-		if !m.is(Serving, NoQuorum) || !compared || !isOutvoted {
+		if !m.is(Serving, NoQuorum) || !isOutvoted {
 			continue
 		}
 		m.State = Corrupt
@@ -279,6 +285,32 @@ func (c *cluster) compareData() {
 			m.State = Ahead
 		}
 	}
+}
+
+// differ reports whether two members are known to have different data. A hash covers only the revisions that both have, so it cannot show
+// that one of them has made fewer revisions from the same Raft entries, as after a restore that has reached only some members.
+func (c cluster) differ(a, b Member) bool {
+	return c.hasHashes(a, b) && c.Hashes[a.ID] != c.Hashes[b.ID] ||
+		isAtSameEntry(a, b) && a.response.Status.Revision != b.response.Status.Revision
+}
+
+func (c cluster) canCompare(a, b Member) bool { return c.hasHashes(a, b) || isAtSameEntry(a, b) }
+
+func (c cluster) hasHashes(a, b Member) bool {
+	_, hasA := c.Hashes[a.ID]
+	_, hasB := c.Hashes[b.ID]
+	return hasA && hasB
+}
+
+// isAtSameEntry reports whether two members with quorum have applied the same entries.
+func isAtSameEntry(a, b Member) bool {
+	isSettled := func(m Member) bool { return m.response.Quorum && m.response.Status.Settled && !m.is(Separate) }
+	return isSettled(a) && isSettled(b) && a.response.Status.Applied == b.response.Status.Applied
+}
+
+// hasDifferences reports whether any two members are known to have different data.
+func (c cluster) hasDifferences() bool {
+	return c.members.has(func(a Member) bool { return c.members.has(func(b Member) bool { return c.differ(a, b) }) })
 }
 
 // reason returns the text of an error from package probe without its sentinel.

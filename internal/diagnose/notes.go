@@ -32,7 +32,7 @@ func (c cluster) notes(condition Condition) (notes []string) {
 	add := func(format string, args ...any) { notes = append(notes, fmt.Sprintf(format, args...)) }
 	local := c.members.local()
 	if c.Host != nil {
-		notes = append(c.stopNotes(), c.hostNotes()...)
+		notes = slices.Concat(c.stopNotes(), c.hostNotes(), c.useNotes(condition), c.misplacedNotes(condition))
 	}
 	if condition == Healthy && c.view.revision == 1 {
 		add("The cluster has never accepted a write. If it should have data, it has started on an empty data directory.")

@@ -228,7 +228,7 @@ func (c cluster) requireData(e effect) []Step {
 func (c cluster) mayStart() bool {
 	d := c.Host.Data
 	isUnusable := c.Host.isAtRest() && (!d.HasWAL || d.Damage != "")
-	return !isUnusable && !c.members.local().isLost()
+	return !isUnusable && !c.members.local().isLost() && !c.mayBeDetached()
 }
 
 // contradiction is rule 4. It returns the condition of a working cluster that is not the one that this host describes, or "". A server in

@@ -56,8 +56,11 @@ func (c cluster) clientSetup(list members) []string {
 
 func (c cluster) etcdctl(arguments string) string { return c.Program + " etcdctl " + arguments }
 
+// stampLayout is the format of the times in file names.
+const stampLayout = "20060102T150405Z"
+
 // stamp distinguishes the files of this diagnosis from those of an earlier one.
-func (c cluster) stamp() string { return c.Now.UTC().Format("20060102T150405Z") }
+func (c cluster) stamp() string { return c.Now.UTC().Format(stampLayout) }
 
 // saveSnapshots returns the step that saves a snapshot of each of the members that responds and has a write.
 func (c cluster) saveSnapshots(list members) []Step {
@@ -68,15 +71,24 @@ func (c cluster) saveSnapshots(list members) []Step {
 	step := Step{effect: effect{contacts: list}}
 	var files []string
 	for _, m := range list {
-		file := shell.Path(fmt.Sprintf("etcd-%s-%s.db", strings.ReplaceAll(m.Name, "/", "_"), c.stamp()))
+		file := c.snapshotFile(m)
 		files = append(files, file)
-		// Unlike the first request, the second has no timeout.
-		step.commands = append(step.commands, fmt.Sprintf("test -e %s || { export ETCDCTL_ENDPOINTS=%s; %s; %s; }",
-			file, shell.Quote(m.ClientURL), c.etcdctl("endpoint status >/dev/null"), c.etcdctl("snapshot save "+file)))
+		step.commands = append(step.commands, fmt.Sprintf("test -e %s || { export ETCDCTL_ENDPOINTS=%s; %s; }",
+			file, shell.Quote(m.ClientURL), strings.Join(c.snapshotCommands(file), "; ")))
 	}
 	step.Text = fmt.Sprintf("Save the writes of %s, which no other member may have, in %s. `etcd-drill open` can read them later.",
 		series(list.names()), series(files))
 	return []Step{step}
+}
+
+// snapshotFile returns the name of a member's snapshot, as a word for the shell.
+func (c cluster) snapshotFile(m Member) string {
+	return shell.Path(fmt.Sprintf("etcd-%s-%s.db", strings.ReplaceAll(m.Name, "/", "_"), c.stamp()))
+}
+
+// snapshotCommands returns the commands that save a snapshot. Unlike the first request, the second has no timeout.
+func (c cluster) snapshotCommands(file string) []string {
+	return []string{c.etcdctl("endpoint status >/dev/null"), c.etcdctl("snapshot save " + file)}
 }
 
 // wordFor returns the word with which --lost refers to a member.
