@@ -207,12 +207,16 @@ func (f *Finder) testPoint(ctx context.Context, r Recovery, fullRun []faultydisk
 	if err != nil {
 		return result, err
 	}
+	unfinished := errors.Is(rerun.runErr, errUnfinished)
 	// If the second run left the disk as it was, there is nothing new to test, unless it claims to have replaced old data.
 	claimsReplacement := rerun.succeeded && r.old.exists()
-	if len(rerun.operations) == 0 && !claimsReplacement {
+	if len(rerun.operations) == 0 && !claimsReplacement && !unfinished {
 		return result, os.RemoveAll(disk)
 	}
 	again, err := f.start(ctx, r, rerun, name+"-again")
+	if unfinished && !again.IsTrap() {
+		again = verify.Ending{Kind: verify.Unfinished}
+	}
 	result.Again = &again
 	return result, err
 }

@@ -27,6 +27,9 @@ const (
 	markerVariable = "DRILL_FILE"
 )
 
+// errUnfinished means that a run of the runbook was killed because it exceeded runbookTimeout.
+var errUnfinished = errors.New("the runbook is still running")
+
 // Runbook is a user's script that restores all members and starts them.
 type Runbook struct {
 	Cluster
@@ -119,7 +122,7 @@ func (f *Finder) runScript(ctx context.Context, runbook Runbook, dir string, ins
 	}
 	defer func() { err = errors.Join(err, userscript.KillAll(context.WithoutCancel(ctx), processes.marker)) }()
 
-	timeoutErr := fmt.Errorf("the runbook is still running after %s. It must start etcd in the background and then exit", runbookTimeout)
+	timeoutErr := fmt.Errorf("%w after %s. It must start etcd in the background and then exit", errUnfinished, runbookTimeout)
 	runCtx, cancel := context.WithTimeoutCause(ctx, runbookTimeout, timeoutErr)
 	defer cancel()
 	script := userscript.Script{

@@ -48,6 +48,9 @@ const (
 	Idle     EndingKind = "idle"     // a member never has a leader, although enough peers are running
 )
 
+// Unfinished takes the place of a safe ending after a rerun that was killed at its time limit, because that rerun had more to do.
+const Unfinished EndingKind = "unfinished"
+
 // The kinds of findings about unsafe states.
 const (
 	StartsEmpty  Kind = "starts-empty"  // etcd starts as a new, empty cluster
@@ -109,12 +112,16 @@ func judgeInterruptions(interruptions []Interruption) Verdict {
 	v := Verdict{Outcome: Intact}
 	tried := 0
 	unsafe := 0
+	unfinished := 0
 	kinds := map[EndingKind]int{}
 	for _, interruption := range interruptions {
 		for _, leftover := range interruption.reportOrder() {
 			tried++
 			if leftover.IsTrap() {
 				unsafe++
+			}
+			if leftover.Again != nil && leftover.Again.Kind == Unfinished {
+				unfinished++
 			}
 			kinds[leftover.Start.Kind]++
 			v.Findings = append(v.Findings, leftover.findings(interruption)...)
@@ -139,6 +146,11 @@ func judgeInterruptions(interruptions []Interruption) Verdict {
 		v.Outcome = Damaged
 		claim.State = Disproved
 		claim.Text = fmt.Sprintf("on %d of %s, etcd starts but is missing data or does not accept writes", unsafe, partialDirectories(tried))
+	case unfinished > 0:
+		v.Outcome = Inconclusive
+		claim.State = LeftOut
+		claim.Text = fmt.Sprintf("on %d of %s, the runbook did not finish when it was run again", unfinished, partialDirectories(tried))
+		v.Findings = []Finding{{Kind: NoEvidence, Outcome: Inconclusive, Text: claim.Text, Do: "Give each wait in the runbook a time limit."}}
 	}
 	slices.SortStableFunc(v.Findings, func(a, b Finding) int { return cmp.Compare(unsafeRank(a.Kind), unsafeRank(b.Kind)) })
 	v.FindingCount = len(v.Findings)

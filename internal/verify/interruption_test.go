@@ -39,3 +39,12 @@ func TestJudgeInterruptionsReportsUnsafeStates(t *testing.T) {
 		t.Errorf("got %s with findings %q, want damaged with %q", v.Outcome, texts, want)
 	}
 }
+
+func TestUnfinishedRerunHasNoVerdictUnlessAStateIsUnsafe(t *testing.T) {
+	for start, want := range map[EndingKind]Outcome{Refused: Inconclusive, Empty: Damaged} {
+		leftover := Leftover{Start: Ending{Kind: start}, Again: &Ending{Kind: Unfinished}}
+		if v := judgeInterruptions([]Interruption{{Leftovers: []Leftover{leftover}}}); v.Outcome != want || v.FindingCount != 1 {
+			t.Errorf("%s before the rerun: got %+v, want %s with one finding", start, v, want)
+		}
+	}
+}
