@@ -28,6 +28,9 @@ type runbookRunner struct {
 	recovery *Recovery
 	result   *verify.ExternalRecovery // the same as recovery.runbook
 	notes    []string                 // warnings that apply whatever the runbook does
+	first    readiness.FirstWrite     // of the latest run
+	// oldDatabases maps the names of the running members to the paths of their databases before the runbook ran.
+	oldDatabases map[string]string
 }
 
 func newRunbookRunner(d *Drill, rec *Recovery, handover Handover) *runbookRunner {
@@ -35,11 +38,16 @@ func newRunbookRunner(d *Drill, rec *Recovery, handover Handover) *runbookRunner
 		Program: spec.CommandName(d.spec.Runbook),
 		People:  d.spec.Runbook == ByPeople,
 	}
+	oldDatabases := map[string]string{}
+	for _, m := range handover.Members {
+		oldDatabases[m.Name] = userscript.OpenDatabase(m.PID)
+	}
 	return &runbookRunner{
-		drill:    d,
-		handover: handover,
-		recovery: rec,
-		result:   rec.runbook,
+		drill:        d,
+		handover:     handover,
+		recovery:     rec,
+		result:       rec.runbook,
+		oldDatabases: oldDatabases,
 	}
 }
 
@@ -81,6 +89,7 @@ func (r *runbookRunner) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	r.first = outcome.FirstWrite
 	statuses := readiness.WaitJoined(ctx, expected, string(outcome.Canary.Key), d.opts.ReadyWithin)
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
@@ -115,10 +124,10 @@ func (r *runbookRunner) runUntilWritable(ctx context.Context, expected *harness.
 	d.onClose(stop) // a member in the runbook's foreground must keep running until it has been read
 
 	var exitCode int           // valid after receiving from exited
-	var outcome runbookOutcome // valid after receiving from written
+	var outcome runbookOutcome // valid after receiving from written or writable
 	exited := make(chan error, 1)
 	written := make(chan error, 1)
-	idle := make(chan error, 1) // receives nil when the runbook does nothing but run a member in the foreground
+	foreground := make(chan error, 1) // receives nil when the runbook waits for nothing but etcd
 	writable := make(chan struct{})
 	go func() {
 		var err error
@@ -133,15 +142,13 @@ func (r *runbookRunner) runUntilWritable(ctx context.Context, expected *harness.
 		written <- err
 	}()
 	if !r.result.People {
-		// The runbook is busy if it has more than one non-etcd process. The first is the script itself.
-		isBusy := func(ctx context.Context) bool { return len(d.scriptProcesses(ctx)) > 1 }
 		go func() {
-			idle <- userscript.WaitForeground(runCtx, r.handover.Endpoints, writable, d.opts.ReadyWithin, isBusy)
+			foreground <- userscript.WaitForeground(runCtx, d.scriptMark(), r.handover.Endpoints, writable, d.opts.ReadyWithin)
 		}()
 	}
 	var err error
 	select {
-	case err = <-idle:
+	case err = <-foreground:
 		if err == nil {
 			outcome.stillRunning = true
 			err = errors.Join(<-written, d.events.Emit(EventRunbookEnded, "still running"))
@@ -149,10 +156,13 @@ func (r *runbookRunner) runUntilWritable(ctx context.Context, expected *harness.
 		}
 	case err = <-exited:
 		if ctx.Err() != nil && !r.result.People {
-			err = <-idle // this error explains what the runbook was waiting for
+			err = <-foreground // this error explains what the runbook was waiting for
 		}
 	}
 	defer stop()
+	if errors.Is(err, userscript.ErrUnfinished) {
+		return runbookOutcome{}, &unfinishedError{error: err, first: outcome.FirstWrite}
+	}
 	if err != nil {
 		return runbookOutcome{}, err
 	}

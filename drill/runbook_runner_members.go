@@ -80,7 +80,7 @@ func (r *runbookRunner) warnings(ctx context.Context, outcome runbookOutcome) ([
 	warnings := external.TokenWarnings(restored.ID(), resp.Members)
 	if outcome.stillRunning {
 		warnings = append(warnings,
-			"the cluster is up, but the runbook is still running, probably with etcd in the foreground. Start etcd in the background")
+			"the cluster is up, but the runbook cannot exit because it runs etcd in the foreground. Start etcd in the background")
 	}
 	return warnings, nil
 }
@@ -119,7 +119,7 @@ func mentionsAddress(line string, m userscript.Member) bool {
 
 // recordOldProcesses records two mistakes of a runbook that does not stop the old cluster's survivors:
 //
-//   - It deleted a survivor's database, which the process still has open.
+//   - It moved or deleted a survivor's database, which the process still has open.
 //   - A survivor still responds at the address of a restored member. This is evident if the member there has an old ID and either lacks
 //     the first write, or the runbook restored a snapshot and etcd then failed to start because the address was in use.
 func (r *runbookRunner) recordOldProcesses() {
@@ -128,7 +128,7 @@ func (r *runbookRunner) recordOldProcesses() {
 		if m.PID <= 0 || syscall.Kill(m.PID, 0) != nil { // the old process is not running
 			continue
 		}
-		if userscript.HasDeletedDatabase(m.PID) {
+		if database := userscript.OpenDatabase(m.PID); database != "" && database != r.oldDatabases[m.Name] {
 			result.Unlinked = append(result.Unlinked, m.Name)
 		}
 		status := result.Members[i]

@@ -51,7 +51,8 @@ func (t *runbookTest) run(ctx context.Context) error {
 		return err
 	}
 	if err := t.recoverCluster(ctx); err != nil {
-		return err
+		before := t.positionBeforeFault()
+		return t.checkUnfinished(err, slices.Concat(collect.MemberIDs(t.recovery.Outage.cluster), t.recovery.firstRestore), &before)
 	}
 	if t.verdict, err = t.verifyData(ctx); err != nil {
 		return err
@@ -61,6 +62,11 @@ func (t *runbookTest) run(ctx context.Context) error {
 	}
 	t.runUserCheck(ctx)
 	return nil
+}
+
+// positionBeforeFault returns a position that the old cluster's Raft log has reached.
+func (t *runbookTest) positionBeforeFault() verify.LogPosition {
+	return verify.LogPosition{Cluster: t.recovery.Outage.cluster.ID(), Applied: t.statusBeforeFault.Applied}
 }
 
 // causeOutage starts and fills a cluster, backs it up, injects the fault and stops the workload.
@@ -187,10 +193,8 @@ func (t *runbookTest) recoverAgain(ctx context.Context) error {
 	if _, err := client.Delete(ctx, "\x00", clientv3.WithFromKey()); err != nil {
 		return fmt.Errorf("delete all keys in the restored cluster: %w", err)
 	}
-	if site, ok := t.drill.site.(harness.Workplace); ok {
-		if err := userscript.KillEtcds(ctx, site.Environment()[0]); err != nil {
-			return err
-		}
+	if err := userscript.KillEtcds(ctx, t.drill.scriptMark()); err != nil {
+		return err
 	}
 	for i := range t.runner.handover.Members {
 		t.runner.handover.Members[i].PID = 0 // no member of the old cluster is running

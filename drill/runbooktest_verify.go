@@ -10,6 +10,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/internal/collect"
 	"github.com/etcd-drill/etcd-drill/internal/external"
+	"github.com/etcd-drill/etcd-drill/internal/userscript"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
@@ -17,8 +18,8 @@ import (
 // verifyData determines how the runbook recovered the cluster and verifies the data accordingly.
 func (t *runbookTest) verifyData(ctx context.Context) (verify.Verdict, error) {
 	rec := &t.recovery
-	before := verify.LogPosition{Cluster: rec.Outage.cluster.ID(), Applied: t.statusBeforeFault.Applied}
-	if verify.RecoveredPosition(rec.runbook.Members).Continues(before) {
+	// A restore can repeat the old IDs, and the runbook's later requests can take its new Raft log beyond the end of the old one.
+	if verify.RecoveredPosition(rec.runbook.Members).Continues(t.positionBeforeFault()) && !t.runner.first.ProvesRestore() {
 		return t.verifyContinued(ctx)
 	}
 	newestFirst := append([]recovery.Source{rec.Source}, t.candidates...)
@@ -103,7 +104,7 @@ func (t *runbookTest) verifyUnknownBackup(ctx context.Context, newest recovery.S
 	}
 	d.reader().States(collecting(ctx, "states"), cluster, evidence.Restored, d.events.At(EventHandedOver))
 	d.readVersions(ctx, cluster, "", &evidence)
-	if running := d.scriptProcesses(ctx); len(running) > 0 {
+	if running := userscript.RunningCommands(ctx, d.scriptMark()); len(running) > 0 {
 		rec.runbook.Warnings = append(rec.runbook.Warnings,
 			"your scripts left non-etcd processes running (etcd-drill stops them during cleanup): "+strings.Join(running, ", "))
 	}

@@ -120,13 +120,12 @@ func (d *Drill) externalAccess() (access harness.Access, err error) {
 	return access, err
 }
 
-// scriptProcesses lists the running processes, other than etcd, that belong to the user's scripts. It recognizes them by the first entry
-// of the site's environment, which they inherit and which identifies the run.
-func (d *Drill) scriptProcesses(ctx context.Context) []string {
+// scriptMark returns the environment entry that identifies the processes of the user's scripts, or "" if the site cannot run scripts.
+func (d *Drill) scriptMark() string {
 	if site, ok := d.site.(harness.Workplace); ok {
-		return userscript.RunningCommands(ctx, site.Environment()[0])
+		return site.Environment()[0]
 	}
-	return nil
+	return ""
 }
 
 // grantAccess lets other users reach the handover's data directories until the drill is closed.

@@ -8,6 +8,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 	"github.com/etcd-drill/etcd-drill/internal/sys/memberstatus"
@@ -20,6 +21,9 @@ type FirstWrite struct {
 	Sent   time.Time
 	// Applied is the member's applied Raft index right after the write.
 	Applied uint64
+	// Cluster and Member identify the member that acknowledged the write.
+	Cluster identity.ClusterID
+	Member  identity.MemberID
 }
 
 // WasEmpty reports whether the cluster was recovered without data, given the old cluster's revision before the outage.
@@ -37,6 +41,9 @@ func (w FirstWrite) WasEmpty(oldRevision int64) bool {
 	entries := int64(w.Applied)
 	return initialRevision <= entries && oldRevision > entries
 }
+
+// ProvesRestore reports whether the cluster had more revisions than Raft entries at the write. Only a restore causes that; see WasEmpty.
+func (w FirstWrite) ProvesRestore() bool { return w.Canary.Revision-1 > int64(w.Applied) }
 
 // WaitFirstWrite tries to write the run's canary key, which tests whether the cluster accepts writes, at all endpoints concurrently. It
 // returns when one of the endpoints acknowledges the write.
@@ -83,6 +90,8 @@ func writeCanaryOnce(ctx context.Context, endpoint string, access harness.Access
 		status, err = memberstatus.Read(ctx, client, endpoint)
 		if err == nil {
 			first.Applied = status.Applied
+			first.Cluster = status.Cluster
+			first.Member = status.Member
 		}
 		return err
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"net/url"
 	"time"
@@ -11,48 +12,69 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
-// foregroundGrace is how long a runbook may keep running after all members are listening and the cluster has accepted a write.
-const foregroundGrace = 30 * time.Second
+// ErrUnfinished means that the cluster accepts writes, but the runbook has not exited.
+var ErrUnfinished = errors.New("the cluster accepts writes, but the runbook has not finished. " +
+	"It must start etcd in the background and then exit. If it needs more time, raise --timeout")
 
-// WaitForeground detects a runbook that does not exit because it runs etcd in the foreground.
+// WaitForeground detects a runbook that cannot exit because it runs etcd in the foreground.
 //
-// It returns nil once the cluster has accepted a write and the runbook has stopped making progress. It returns an error if ctx is done, or
-// if the runbook has started a member but the cluster accepts no write for twice readyTimeout.
+// It returns nil once the cluster has accepted a write, and the runbook has then been blocked by etcd alone for a third of readyTimeout.
+// It returns an error if the runbook is blocked in this way and the cluster accepts no write for twice readyTimeout. A runbook that waits
+// for anything else may still succeed or fail, so the wait for it ends only when ctx is done.
 //
-// The caller closes writable at the first acknowledged write. isBusy reports whether the runbook is running a command other than etcd.
-func WaitForeground(
-	ctx context.Context, endpoints []string, writable <-chan struct{}, readyTimeout time.Duration, isBusy func(context.Context) bool,
-) error {
+// The caller closes writable at the first acknowledged write. mark is the NAME=VALUE environment entry that the runbook inherits.
+func WaitForeground(ctx context.Context, mark string, endpoints []string, writable <-chan struct{}, readyTimeout time.Duration) error {
 	progress := runbookProgress{wasDown: map[string]bool{}, started: map[string]bool{}, last: time.Now()}
+	grace := readyTimeout / 3
 	// A stuck runbook is diagnosed well before the wait gives up on it, so that the reason is available if ctx is done first.
 	diagnoseAfter := readyTimeout / 8
 	giveUpAfter := 2 * readyTimeout
 	var stuckErr error
-	err := await.Until(ctx, await.Condition{Name: "the runbook to exit", Interval: time.Second}, func(ctx context.Context) error {
-		listening := progress.update(ctx, endpoints, writable)
+	var blocked blockedPeriod
+	errRunning := errors.New("the runbook is still running")
+	condition := await.Condition{Name: "the runbook to exit", Interval: min(time.Second, grace/4)}
+	err := await.Until(ctx, condition, func(ctx context.Context) error {
+		progress.update(ctx, endpoints, writable)
 		idle := time.Since(progress.last)
 		stuckErr = nil
 		if !progress.written && len(progress.started) > 0 && idle > diagnoseAfter {
 			stuckErr = fmt.Errorf("the runbook has started %d of %d members and is still running, but the cluster is not accepting writes. "+
 				"Start all members in the background before waiting for any of them", len(progress.started), len(endpoints))
 		}
-		outcomeKnown := progress.written || stuckErr != nil
-		fullyRecovered := progress.written && listening == len(endpoints)
-		switch {
-		case outcomeKnown && idle > giveUpAfter:
-			return nil
-		case fullyRecovered && idle > foregroundGrace && !isBusy(ctx):
+		if !progress.written && stuckErr == nil {
+			return errRunning
+		}
+		blockedFor := blocked.update(blockedByEtcd(ctx, mark))
+		if min(blockedFor, idle) > grace && (progress.written || idle > giveUpAfter) {
 			return nil
 		}
-		return errors.New("the runbook is still running")
+		return errRunning
 	})
 	switch {
 	case err == nil:
 		return stuckErr
+	case isClosed(writable):
+		return fmt.Errorf("%w: %w", context.Cause(ctx), ErrUnfinished)
 	case stuckErr != nil:
 		return fmt.Errorf("%w: %w", context.Cause(ctx), stuckErr)
 	}
 	return context.Cause(ctx)
+}
+
+// blockedPeriod measures how long a runbook has been blocked by etcd. One observation is not enough, because the processes are not read
+// atomically, and because a wrapper that reads etcd's output can do anything whenever it wakes up.
+type blockedPeriod struct {
+	state wakeups
+	since time.Time
+}
+
+// update records a result of blockedByEtcd, and returns the time for which that result has not changed. It returns 0 for nil.
+func (p *blockedPeriod) update(state wakeups) time.Duration {
+	if state == nil || !maps.Equal(state, p.state) {
+		*p = blockedPeriod{state: state, since: time.Now()}
+		return 0
+	}
+	return time.Since(p.since)
 }
 
 // runbookProgress tracks the visible effects of a running runbook.
@@ -63,28 +85,32 @@ type runbookProgress struct {
 	last    time.Time       // when a member last started, or the first write was noticed
 }
 
-// update records newly started members and the first write. It returns the number of endpoints that are listening.
-func (p *runbookProgress) update(ctx context.Context, endpoints []string, writable <-chan struct{}) (listening int) {
+// update records newly started members and the first write. It makes no connections after that write, because a member that uses TLS logs
+// each of them, which would wake up a wrapper.
+func (p *runbookProgress) update(ctx context.Context, endpoints []string, writable <-chan struct{}) {
+	if !p.written && isClosed(writable) {
+		p.written = true
+		p.last = time.Now()
+	}
 	for _, endpoint := range endpoints {
-		if !isListening(ctx, endpoint) {
+		switch {
+		case p.written || p.started[endpoint]:
+		case !isListening(ctx, endpoint):
 			p.wasDown[endpoint] = true
-			continue
-		}
-		listening++
-		if p.wasDown[endpoint] && !p.started[endpoint] {
+		case p.wasDown[endpoint]:
 			p.started[endpoint] = true
 			p.last = time.Now()
 		}
 	}
+}
+
+func isClosed(c <-chan struct{}) bool {
 	select {
-	case <-writable:
-		if !p.written {
-			p.written = true
-			p.last = time.Now()
-		}
+	case <-c:
+		return true
 	default:
+		return false
 	}
-	return listening
 }
 
 // isListening reports whether the endpoint accepts TCP connections.

@@ -51,7 +51,7 @@ func (r ExternalRecovery) causeTable() []cause {
 		failure(Split, r.Elsewhere, "members with a different cluster ID than the other members: %s", restore),
 		failure(Split, slices.Concat(r.Alone, r.Apart), "members that formed a separate cluster: %s", restore),
 		failure(BadRunbook, r.Restarted, "members that were started with the old cluster's data: %s", restore),
-		failure(BadRunbook, r.Unlinked, "members whose old process is still running with a deleted database file: %s",
+		failure(BadRunbook, r.Unlinked, "members whose old process is still running with a moved or deleted database file: %s",
 			stopOld+" The member's data will change when it next restarts."),
 		failure(BadRunbook, r.StillListed, "the database still lists members of the old cluster: %s", restore),
 		failure(BadRunbook, onlyIf(r.Ignored > 0, fmt.Sprint(r.Ignored)), "etcd will ignore the next %s entries in its Raft log",
