@@ -105,25 +105,27 @@ func TestScriptThatOnlyFetchesItsBackup(t *testing.T) {
 
 func TestHalfRewrittenScript(t *testing.T) {
 	cases := map[string]string{
-		"sudo systemctl stop etcd":                                  "line 2 etcd.service, which belongs to this machine's own etcd member: h1",
+		"sudo systemctl stop etcd":                 "line 2 etcd.service, which belongs to this machine's own etcd member: h1",
+		"service etcd stop":                        "line 2 etcd.service,",
+		"systemctl stop 'etcd*'":                   "line 2 etcd.service,",
+		"stop etcd.service":                        "line 2 etcd.service,",
+		"unit=etcd\nsystemctl stop $unit":          "line 2 etcd.service,",
+		"- systemd:\n    name: etcd":               "line 3 etcd.service,",
+		"- service: name=etcd state=stopped":       "line 2 etcd.service,",
+		"rm -rf /var/lib/etcd/*":                   "line 2 /var/lib/etcd,",
+		"mv /var/lib/etcd/default{,.old}":          "line 2 /var/lib/etcd/default,",
+		"dir=/mnt/disk/store/member":               "line 2 /mnt/disk/store, which belongs to this machine's own etcd member: cp1",
+		"- file: {path: /mnt/wal, state: absent}":  "line 2 /mnt/wal,",
+		"mv /etc/kubernetes/manifests/*.yaml /tmp": "line 2 /etc/kubernetes/manifests,",
+
 		strings.Repeat("/a\n", maxLookups) + "rm -r /mnt/wal/0.wal": "line 10002 /mnt/wal,",
-		"service etcd stop":                                         "line 2 etcd.service,",
-		"systemctl stop 'etcd*'":                                    "line 2 etcd.service,",
-		"stop etcd.service":                                         "line 2 etcd.service,",
-		"unit=etcd\nsystemctl stop $unit":                           "line 2 etcd.service,",
-		"- systemd:\n    name: etcd":                                "line 3 etcd.service,",
-		"- service: name=etcd state=stopped":                        "line 2 etcd.service,",
-		"rm -rf /var/lib/etcd/*":                                    "line 2 /var/lib/etcd,",
-		"mv /var/lib/etcd/default{,.old}":                           "line 2 /var/lib/etcd/default,",
-		"dir=/mnt/disk/store/member":                                "line 2 /mnt/disk/store, which belongs to this machine's own etcd member: cp1",
-		"- file: {path: /mnt/wal, state: absent}":                   "line 2 /mnt/wal,",
-		"mv /etc/kubernetes/manifests/*.yaml /tmp":                  "line 2 /etc/kubernetes/manifests,",
-		"systemctl start etcd-drill.service; etcd &":                "",
-		"bin=etcd; systemctl is-active minio":                       "",
-		"echo restarting service etcd":                              "",
-		"cp /var/lib/etcd/b.db /mnt/disk/store2 /mnt":               "",
-		`mkdir "$tmp"/var/lib/etcd /var/lib/etcd-drill`:             "",
-		"# " + allowMarker + "\nsystemctl stop etcd":                "",
+
+		"systemctl start etcd-drill.service; etcd &":    "",
+		"bin=etcd; systemctl is-active minio":           "",
+		"echo restarting service etcd":                  "",
+		"cp /var/lib/etcd/b.db /mnt/disk/store2 /mnt":   "",
+		`mkdir "$tmp"/var/lib/etcd /var/lib/etcd-drill`: "",
+		"# " + allowMarker + "\nsystemctl stop etcd":    "",
 	}
 	const adapted = "backup=$DRILL_BACKUP\n"
 	checkScripts(t, ownTestMembers(), adapted, cases)
