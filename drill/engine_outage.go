@@ -9,6 +9,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/faults"
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/collect"
 	"github.com/etcd-drill/etcd-drill/internal/readiness"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/scenario"
@@ -122,7 +123,7 @@ func (e *engine) followQuorum(ctx context.Context, step scenario.Step, state *sc
 			accepted.Store(true)
 		}
 		if errors.Is(err, readiness.ErrAlarm) {
-			return nil
+			return collect.CommitNothing(ctx, m)
 		}
 		return err
 	})

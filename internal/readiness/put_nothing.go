@@ -7,10 +7,10 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
 	"github.com/etcd-drill/etcd-drill/harness"
-	"github.com/etcd-drill/etcd-drill/internal/collect"
 )
 
-// ErrAlarm means that the cluster has quorum, but that an alarm rejects its clients' writes.
+// ErrAlarm means that an alarm rejects the clients' writes. It does not show that the cluster has quorum, because a member that is over its
+// quota rejects a put by itself (server/etcdserver/api/v3rpc/quota.go).
 var ErrAlarm = errors.New("an alarm rejects writes")
 
 // PutNothing makes one attempt to commit a put through the member. The put changes no key and adds no revision, but etcd rejects it
@@ -22,12 +22,8 @@ func PutNothing(ctx context.Context, m *harness.Member) error {
 	}
 	defer client.Close() //nolint:errcheck // the request has completed by then
 	_, err = putNothing(ctx, client, CanaryKey("absent"), "")
-	if !errors.Is(err, rpctypes.ErrNoSpace) && !errors.Is(err, rpctypes.ErrCorrupt) {
-		return err
+	if errors.Is(err, rpctypes.ErrNoSpace) || errors.Is(err, rpctypes.ErrCorrupt) {
+		return ErrAlarm
 	}
-	// A member that is over its quota rejects a put by itself (server/etcdserver/api/v3rpc/quota.go), so that does not show quorum.
-	if err := collect.CommitNothing(ctx, m); err != nil {
-		return err
-	}
-	return ErrAlarm
+	return err
 }
