@@ -120,7 +120,7 @@ func (h *attachedHelper) wait(ctx context.Context) error {
 	return err
 }
 
-// remove kills and removes the helper.
+// remove kills and removes the helper. It closes the input last, because Podman fails to remove a container that exits during the request.
 func (h *attachedHelper) remove(ctx context.Context) error {
-	return errors.Join(h.Close(), h.runtime.discard(ctx, h.name))
+	return errors.Join(h.runtime.discard(ctx, h.name), h.Close())
 }
