@@ -113,8 +113,9 @@ func TestDiskHangsWhileTheApplicationIsIdle(t *testing.T) {
 	flags := scenarioSpec(1, "")
 	flags.Fault = "hang-disk"
 	flags.Lose = faults.All
+	flags.Quiet = time.Second // etcd has then committed the application's write to its database
 	flags.Route = recovery.RouteRestart
-	for name, s := range map[string]drill.Spec{"flags": flags, "steps": scenarioSpec(1, "app: change; hang-disk: all; heal: all")} {
+	for name, s := range map[string]drill.Spec{"flags": flags, "steps": scenarioSpec(3, "app: change; wait: 1s; hang-disk: m2")} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			opts := scenarioOptions(t)
