@@ -43,10 +43,10 @@ func TestPageOfZerosInAValue(t *testing.T) {
 	}{
 		"in a file that looks intact":  {zeroed, true, true},
 		"in a file without meta pages": {func(t *testing.T) string { return zeroMetaPages(t, zeroed(t)) }, true, false},
-		"in a file with one meta page": {func(t *testing.T) string {
+		"in a file with a corrupt meta page": {func(t *testing.T) string {
 			dir := zeroed(t)
 			content := contentOf(t, databaseIn(dir))
-			clear(content[size : 2*size])
+			content[size+20] ^= 1 // its checksum covers that byte, and bbolt uses the other meta page
 			check(t, os.WriteFile(databaseIn(dir), content, 0o600))
 			return dir
 		}, true, false},
