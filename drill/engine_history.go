@@ -208,7 +208,7 @@ func (h *scenarioHistory) observations() (seen verify.Observations) {
 	}
 	// The verifier excuses every lease that is lost after a resumption. In a long history, that would hide the effects of later faults.
 	isUnexplained := func(lost verify.LostLease) bool {
-		return lost.Early() && !slices.ContainsFunc(h.resumptions, resumedJustBefore(lost))
+		return lost.Early() && !lost.ExplainedByStall() && !slices.ContainsFunc(h.resumptions, resumedJustBefore(lost))
 	}
 	if len(h.resumptions) > 0 && !slices.ContainsFunc(seen.LostLeases, isUnexplained) {
 		seen.PausedLeader = h.resumptions[0].leader

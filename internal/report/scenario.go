@@ -62,6 +62,11 @@ func (s *Scenario) Recoveries() (recoveries []ScenarioRecovery) {
 	return recoveries
 }
 
+// hasFinished reports whether the final verification has run to its end.
+func (s *Scenario) hasFinished() bool {
+	return slices.ContainsFunc(s.Steps, func(step ScenarioStep) bool { return step.Final && step.Done })
+}
+
 // stepRow is a step as it is shown.
 type stepRow struct {
 	Number string // empty for the final verification
