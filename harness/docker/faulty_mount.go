@@ -54,7 +54,7 @@ func (r *Runtime) checkFaultyDisks() error {
 // a container with CAP_SYS_ADMIN, so call it only if disk faults are of interest. It returns an error only if the attempt was inconclusive.
 func (r *Runtime) ProbeFaultyDisks(ctx context.Context) error {
 	if r.checkFaultyDisks() != nil {
-		return nil // Abilities reports it
+		return nil //nolint:nilerr // Abilities reports it
 	}
 	run, err := r.newOwnRun()
 	if err != nil {

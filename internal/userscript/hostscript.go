@@ -57,7 +57,7 @@ func refuseHostScript(flag string, argv []string, members []node.Installed) erro
 	own := newOwnMembers(members)
 	var scans []*scan
 	direct := len(files)
-	for i := 0; i < min(len(files), maxScripts); i++ {
+	for i := 0; i < len(files) && i < maxScripts; i++ { // the loop adds files
 		s := scanFile(files[i], own)
 		switch {
 		case s.allowed && i < direct:
