@@ -56,7 +56,7 @@ func smallSpec() drill.Spec {
 	s.Lose = faults.All
 	s.Backup = drill.Before
 	s.Keys = 20
-	s.Workers = 4
+	s.Workers = 16 // on a busy machine, a few workers can all be between two writes when the only member is killed
 	return s
 }
 
