@@ -247,7 +247,7 @@ func (b Benchmark) warnings() []string {
 	if slices.ContainsFunc(b.Configurations, spansRTO) {
 		warnings = append(warnings, "the RTO is within a median's confidence interval, so another run may have a different result")
 	}
-	return append(warnings, b.Warnings...)
+	return slices.Concat(warnings, b.slowRestoreWarnings(), b.Warnings)
 }
 
 func (c BenchConfiguration) longestPhase() string {
