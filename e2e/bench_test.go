@@ -97,16 +97,16 @@ var _ = Describe("a benchmark", Label("bench", "etcd", "command:bench"), func() 
 		Expect(p.benchmark().Configurations).To(HaveExactElements(HaveField("Verification", report.Failed)))
 	})
 
-	It("has no verdict if one sample has to decide a slowdown limit", func(ctx SpecContext) {
+	It("decides a generous slowdown limit with the fewest samples that it accepts", func(ctx SpecContext) {
 		u := processUser()
 		for _, build := range []string{"old", "new"} { // as in the README's command
 			Expect(os.Mkdir(filepath.Join(u.home, build), 0o700)).To(Succeed())
 			Expect(os.Symlink(installEmbeddedEtcd(), filepath.Join(u.home, build, "bin"))).To(Succeed())
 		}
-		p := u.run("bench", append(readmeArgs("bench")[1:], "--sizes", "1MiB", "--members", "1", "--count", "1")...)
-		p.expectExit(ctx, 2)
+		p := u.run("bench", append(readmeArgs("bench")[1:], "--sizes", "1MiB", "--members", "1", "--count", "4", "--max-slowdown", "100000%")...)
+		p.expectExit(ctx, 0)
 		Expect(p.Out).To(gbytes.Say(`(?s)/members=1/etcd=base 1 .*/members=1/etcd=pr 1 `))
-		Expect(p.benchmark().Comparisons).To(HaveExactElements(HaveField("Result", report.NoVerdict)))
+		Expect(p.benchmark().Comparisons).To(HaveExactElements(HaveField("Result", report.Passed)))
 	})
 
 	It("keeps its samples and cleans up when it is interrupted", func(ctx SpecContext) {

@@ -169,6 +169,9 @@ func (c *benchCommand) planLimits(flags *pflag.FlagSet) error {
 	c.plan.Limits.Slowdown = percent / 100
 	if !flags.Changed("count") {
 		c.plan.Count = 0
+	} else if needed := c.plan.MinCount(); c.count < needed {
+		return usage(fmt.Errorf("--count %d can never decide --max-slowdown, which needs at least %d samples for these configurations. "+
+			"Omit --count to measure until the samples decide", c.count, needed))
 	}
 	return nil
 }

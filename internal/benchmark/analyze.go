@@ -44,9 +44,7 @@ func summarize(c *report.BenchConfiguration) {
 func compareBuilds(b report.Benchmark) (comparisons []report.BenchComparison) {
 	confidence := benchstats.Confidence
 	if b.Limits.Slowdown > 0 {
-		// Every comparison and every look at the samples is a chance for a wrong decision, so they share the error rate (Bonferroni).
-		planned := len(b.Configurations) / len(b.Builds) * (len(b.Builds) - 1)
-		confidence = 1 - (1-confidence)/float64(max(planned*b.Looks, 1))
+		confidence = gateConfidence(len(b.Configurations), len(b.Builds), b.Looks)
 	}
 	for i, candidate := range b.Configurations {
 		base := b.Configurations[i-candidate.Build]
@@ -65,9 +63,27 @@ func compareBuilds(b report.Benchmark) (comparisons []report.BenchComparison) {
 			c.Interval = &report.Range[float64]{Low: ratio.Low - 1, High: ratio.High - 1}
 		}
 		c.Result = decide(b, c.Interval)
+		c.OutOfTime = c.Result == report.NoVerdict && b.Looks > 1 && timeSpent(b.Configurations[c.Base:][:len(b.Builds)]) >= patience
 		comparisons = append(comparisons, c)
 	}
 	return comparisons
+}
+
+// timeSpent returns the sum of the configurations' samples.
+func timeSpent(configurations []report.BenchConfiguration) (sum time.Duration) {
+	for _, c := range configurations {
+		for _, sample := range c.Samples {
+			sum += sample.Total
+		}
+	}
+	return sum
+}
+
+// gateConfidence returns the level of the intervals that decide a slowdown limit. Every comparison and every look at the samples is a
+// chance for a wrong decision, so they share the error rate (Bonferroni).
+func gateConfidence(configurations, builds, looks int) float64 {
+	comparisons := configurations / builds * (builds - 1)
+	return 1 - (1-benchstats.Confidence)/float64(max(comparisons*looks, 1))
 }
 
 // decide applies the slowdown limit. Passing needs evidence as much as failing does: the whole interval must be on one side of the limit.

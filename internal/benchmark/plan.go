@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"time"
 	"unicode"
@@ -14,6 +15,7 @@ import (
 	"github.com/docker/go-units"
 
 	"github.com/etcd-drill/etcd-drill/drill"
+	"github.com/etcd-drill/etcd-drill/internal/benchstats"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 )
 
@@ -87,14 +89,21 @@ func (p Plan) name(c report.BenchConfiguration) string {
 	} else if len(p.ValueSizes) > 1 {
 		name += "/value=" + FormatSize(int64(c.ValueBytes))
 	}
+	var members, build string
 	if c.Members > 0 {
-		name += fmt.Sprintf("/members=%d", c.Members)
+		members = fmt.Sprintf("/members=%d", c.Members)
 	}
 	if len(p.Builds) > 1 {
-		name += "/etcd=" + p.Builds[c.Build].Name
+		build = "/etcd=" + p.Builds[c.Build].Name
 	}
-	return name
+	if gomaxprocsSuffix.MatchString(build) {
+		return name + build + members
+	}
+	return name + members + build
 }
+
+// gomaxprocsSuffix matches what the Go benchmark format reads as GOMAXPROCS at the end of a name, as in "pr-101".
+var gomaxprocsSuffix = regexp.MustCompile(`-[0-9]+$`)
 
 // configurations returns every combination to measure, and the requested size of each one's backup. The builds vary fastest.
 func (p Plan) configurations() (all []report.BenchConfiguration, sizes []int64) {
@@ -154,4 +163,10 @@ func (p Plan) spec(c report.BenchConfiguration, generated string) (drill.Spec, e
 	spec.UserBackup.Input = io.NopCloser(p.Backup.Stream) // a restore closes its input
 	_, err := p.Backup.Stream.Seek(0, io.SeekStart)
 	return spec, err
+}
+
+// MinCount returns the smallest Count with which the samples can decide Limits.Slowdown.
+func (p Plan) MinCount() int {
+	configurations, _ := p.configurations()
+	return benchstats.MinSamples(gateConfidence(len(configurations), len(p.Builds), 1))
 }

@@ -160,14 +160,9 @@ func (r *run) sample(measure func(round int, configurations []int) error) error 
 
 // needsSamples reports whether a comparison of the given configurations is undecided and has time left.
 func needsSamples(b report.Benchmark, group []int) bool {
-	var spent time.Duration
-	for _, i := range group {
-		for _, sample := range b.Configurations[i].Samples {
-			spent += sample.Total
-		}
-	}
-	isUndecided := func(c report.BenchComparison) bool { return c.Base == group[0] && c.Result == report.NoVerdict }
-	return spent < patience && slices.ContainsFunc(b.Comparisons, isUndecided)
+	return slices.ContainsFunc(b.Comparisons, func(c report.BenchComparison) bool {
+		return c.Base == group[0] && c.Result == report.NoVerdict && !c.OutOfTime
+	})
 }
 
 func (r *run) measureRound(ctx context.Context, round int, configurations []int) error {

@@ -61,6 +61,15 @@ func Ratio(base, candidate []float64, confidence float64) Estimate {
 	return estimate
 }
 
+// MinSamples returns the number of values on each side that Ratio needs for an interval at the given level, which must be below 1.
+func MinSamples(confidence float64) int {
+	values := []float64{1}
+	for !Ratio(values, values, confidence).Bounded {
+		values = append(values, float64(len(values)+1))
+	}
+	return len(values)
+}
+
 // ConsistentIncrease returns the amount by which the candidate exceeds the base in three out of four pairs of values. Unlike the difference
 // of the medians, it stays low for values that merely scatter. Both must have at least one value.
 func ConsistentIncrease(base, candidate []float64) float64 {

@@ -115,6 +115,8 @@ type BenchComparison struct {
 	Phase string `json:"phase"`
 	// Result is empty if there is no slowdown limit.
 	Result Result `json:"result,omitempty"`
+	// OutOfTime is set if the comparison is undecided, and its restores have reached the time limit for further samples.
+	OutOfTime bool `json:"outOfTime,omitempty"`
 }
 
 // BenchEstimate is a straight line through the samples of the configurations that differ only in size.

@@ -120,7 +120,11 @@ func (b Benchmark) undecidedRemedy(c BenchComparison) string {
 	if b.Looks == 1 {
 		return "Omit --count to measure until the samples decide"
 	}
-	return fmt.Sprintf("Use a larger backup, an idle machine, or a --count above %d", len(b.Configurations[c.Candidate].Samples))
+	samples := len(b.Configurations[c.Candidate].Samples)
+	if c.OutOfTime { // a larger backup would get even fewer samples
+		return fmt.Sprintf("Sampling reached its time limit. Use an idle machine, or a --count above %d, which has no time limit", samples)
+	}
+	return fmt.Sprintf("Use a larger backup, an idle machine, or a --count above %d", samples)
 }
 
 // isSlower reports whether the candidate is significantly slower than the base, by any amount.
