@@ -243,6 +243,16 @@ func TestEstimate(t *testing.T) {
 	}
 }
 
+func TestNoRangeBelowTheSmallestMeasuredSize(t *testing.T) {
+	for rto, wantRange := range map[time.Duration]bool{1500 * time.Millisecond: false, 2500 * time.Millisecond: true} {
+		b := growing(t, 8*time.Second, rto, 256<<20, 128<<20, 512<<20)
+		text := summary(t, b)
+		if (b.Estimates[0].LargestInterval != nil) != wantRange || strings.Contains(text, "below the measured sizes") == wantRange {
+			t.Errorf("RTO %s: got the range %+v in:\n%s", rto, b.Estimates[0].LargestInterval, text)
+		}
+	}
+}
+
 func TestNamesAndConfigurationLines(t *testing.T) {
 	const released = "goos: linux\ngoarch: amd64\ncpu: Z80\n"
 	one := []report.BenchBuild{{Name: "pr"}}

@@ -67,7 +67,10 @@ func estimate(b report.Benchmark, series []report.BenchConfiguration) report.Ben
 			return int64(min(max(float64(b.Limits.RTO)-fixed, 0)/perGiB*gibibyte, float64(valid)))
 		}
 		e.LargestBytes = new(largest(slope.Center))
-		e.LargestInterval = &report.Range[int64]{Low: largest(slope.High), High: largest(slope.Low)}
+		// Below the measured sizes, the error of the fixed time dominates, which the slope's interval does not cover.
+		if slices.ContainsFunc(series, func(c report.BenchConfiguration) bool { return c.SizeBytes <= *e.LargestBytes }) {
+			e.LargestInterval = &report.Range[int64]{Low: largest(slope.High), High: largest(slope.Low)}
+		}
 	}
 	return e
 }

@@ -74,3 +74,13 @@ func TestUndecidedGateAdvisesALargerBackupOnlyIfItHadTimeLeft(t *testing.T) {
 		}
 	}
 }
+
+func TestUndecidedGateRecommendsThreeMembers(t *testing.T) {
+	for members, want := range map[int]bool{1: true, 3: false} {
+		p := comparing(10, "a", "b")
+		p.Members = []int{members}
+		if text := summary(t, atTheLimit(t, p, 1)); strings.Contains(text, "--members 3") != want {
+			t.Errorf("%d members: got:\n%s", members, text)
+		}
+	}
+}

@@ -132,7 +132,7 @@ type BenchEstimate struct {
 	ValidBytes int64 `json:"validBytes"`
 	// LargestBytes is the largest database that meets the RTO, up to ValidBytes. It is nil without an RTO.
 	LargestBytes *int64 `json:"largestBytes,omitempty"`
-	// LargestInterval is LargestBytes for the two ends of Interval.
+	// LargestInterval is LargestBytes for the two ends of Interval. It is nil if LargestBytes is below the smallest measured size.
 	LargestInterval *Range[int64] `json:"largestBytesInterval,omitempty"`
 }
 

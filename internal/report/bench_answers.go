@@ -105,6 +105,9 @@ func (b Benchmark) slowdownAnswer() answer {
 		a.More = []string{"the samples cannot decide " + limit}
 		if b.Failure == "" {
 			a.More = append(a.More, b.undecidedRemedy(worst))
+			if b.Configurations[worst.Candidate].Members == 1 {
+				a.More = append(a.More, "One member's election time varies the most, so prefer --members 3")
+			}
 		}
 	default:
 		a.Short = worst.direction()
@@ -212,6 +215,8 @@ func (b Benchmark) largestText(e BenchEstimate) (short, text string) {
 	switch {
 	case *e.LargestBytes == 0:
 		return "none", "the fixed time alone exceeds " + rto
+	case e.LargestInterval == nil:
+		return "~" + size, fmt.Sprintf("%s restores within %s. That is below the measured sizes, so measure smaller --sizes", size, rto)
 	case *e.LargestBytes < e.ValidBytes:
 		return "~" + size, fmt.Sprintf("%s (%s to %s) restores within %s",
 			size, formatRoughSize(e.LargestInterval.Low), formatRoughSize(e.LargestInterval.High), rto)
