@@ -44,6 +44,8 @@ type span struct {
 func (s span) length() time.Duration { return s.To.Sub(s.From) }
 func (s span) empty() bool           { return !s.To.After(s.From) }
 
+func (s span) contains(t time.Time) bool { return !t.Before(s.From) && !t.After(s.To) }
+
 // at returns the relative position of t in the span, clamped to the range from 0 to 1.
 func (s span) at(t time.Time) float64 {
 	if s.empty() {
@@ -87,17 +89,7 @@ func later(a, b time.Time) time.Time {
 }
 
 func (h *histogram) add(e ledger.Entry) {
-	at := h.span.bucket(e.Return)
-	switch e.Outcome {
-	case ledger.Acknowledged:
-		h.acknowledged[at]++
-	case ledger.Refused:
-		h.refused[at]++
-	default:
-		h.unknown[at]++
-		h.pending[h.span.bucket(e.Call)]++
-		h.pending[at]--
-	}
+	h.count(e)
 	createdRevision := e.Outcome == ledger.Acknowledged && e.Owns
 	afterRestorePoint := h.restorePoint > 0 && e.Revision > h.restorePoint
 	if !createdRevision || !afterRestorePoint {
@@ -106,6 +98,26 @@ func (h *histogram) add(e ledger.Entry) {
 	h.lost = append(h.lost, e)
 	if len(h.lost) >= 2*maxShownLost { // trim in batches to bound memory without sorting after every write
 		h.sortLost()
+	}
+}
+
+// count adds a request to the buckets. A request that returned outside the axis counts only for the time in which it was in flight.
+func (h *histogram) count(e ledger.Entry) {
+	at := h.span.bucket(e.Return)
+	hasResponse := e.Outcome == ledger.Acknowledged || e.Outcome == ledger.Refused
+	switch {
+	case !h.span.contains(e.Return):
+		if !hasResponse && e.Return.After(h.span.To) && e.Call.Before(h.span.To) {
+			h.pending[h.span.bucket(e.Call)]++
+		}
+	case e.Outcome == ledger.Acknowledged:
+		h.acknowledged[at]++
+	case e.Outcome == ledger.Refused:
+		h.refused[at]++
+	default:
+		h.unknown[at]++
+		h.pending[h.span.bucket(e.Call)]++
+		h.pending[at]--
 	}
 }
 
@@ -153,13 +165,26 @@ func (h *histogram) states() [buckets]string {
 	return states
 }
 
-// rate returns a bar chart of the acknowledged writes as an SVG path, and the peak rate per second. Each bar is one unit wide and up to 100
-// units high.
+// minBarLength is the shortest time over which a rate is computed. etcd acknowledges writes in batches, so a shorter bar would show a
+// single batch as a rate that the cluster never sustained.
+const minBarLength = 100 * time.Millisecond
+
+// rate returns a bar chart of the acknowledged writes as an SVG path, and the peak rate per second. A bucket is one unit wide, and a bar is
+// up to 100 units high.
 func (h *histogram) rate() (path string, perSecond float64) {
-	highest := slices.Max(h.acknowledged[:])
-	var bars strings.Builder
-	for i, n := range h.acknowledged {
-		fmt.Fprintf(&bars, "V%dH%d", 100-100*n/max(highest, 1), i+1)
+	width := 1 // of a bar, in buckets
+	barLength := func() time.Duration { return h.span.length() * time.Duration(width) / buckets }
+	for width < buckets && (barLength() < minBarLength || buckets%width != 0) {
+		width++
 	}
-	return "M0 100" + bars.String() + "V100Z", float64(highest) / (h.span.length().Seconds() / buckets)
+	counts := make([]int, buckets/width)
+	for i, n := range h.acknowledged {
+		counts[i/width] += n
+	}
+	highest := slices.Max(counts)
+	var bars strings.Builder
+	for i, n := range counts {
+		fmt.Fprintf(&bars, "V%dH%d", 100-100*n/max(highest, 1), (i+1)*width)
+	}
+	return "M0 100" + bars.String() + "V100Z", float64(highest) / barLength().Seconds()
 }

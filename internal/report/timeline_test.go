@@ -55,6 +55,35 @@ func TestClientStates(t *testing.T) {
 	}
 }
 
+func TestWritesOutsideTheAxisAreNotCharted(t *testing.T) {
+	entries := []ledger.Entry{call(5.1, 5.2, ledger.Acknowledged, 2), call(-3, 1.5, ledger.Unknown, 0)}
+	for _, outcome := range []ledger.Outcome{ledger.Acknowledged, ledger.Acknowledged, ledger.Refused, ledger.Unknown} {
+		entries = append(entries, call(-2, -1, outcome, 0), call(161, 162, outcome, 0))
+	}
+	writes := histogramOf(Report{}, whole(), entries...)
+	if _, peak := writes.rate(); peak != 1 {
+		t.Errorf("got a peak of %v writes per second, want 1", peak)
+	}
+	states := writes.states()
+	for at, want := range map[int]string{0: clientsUnserved, 1: clientsUnserved, 2: clientsSilent, 5: clientsServed, 159: clientsSilent} {
+		if states[at] != want {
+			t.Errorf("second %d: got %s, want %s", at, states[at], want)
+		}
+	}
+}
+
+func TestBatchOfWritesIsNoPeakOnAShortAxis(t *testing.T) {
+	writes := &histogram{span: span{begin(), second(1)}}
+	for batch := range 10 {
+		for range 64 {
+			writes.add(call(0, float64(batch)/10+.05, ledger.Acknowledged, 2))
+		}
+	}
+	if _, peak := writes.rate(); peak != 640 {
+		t.Errorf("got a peak of %v writes per second, want 640", peak)
+	}
+}
+
 func TestLongestWriteGap(t *testing.T) {
 	load := span{second(10), second(60)}
 	for name, c := range map[string]struct {
