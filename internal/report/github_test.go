@@ -21,7 +21,7 @@ func pipelineRun() report.Summary {
 }
 
 func TestGitHubGoldenFiles(t *testing.T) {
-	golden(t, "summary.md", render(t, func(w io.Writer) error { return report.WriteMarkdown(w, pipelineRun()) }))
+	golden(t, "summary.md", render(t, func(w io.Writer) error { return report.WriteMarkdown(w, pipelineRun(), 0) }))
 	golden(t, "annotations.txt", render(t, func(w io.Writer) error { return report.WriteAnnotations(w, pipelineRun()) }))
 }
 
@@ -55,7 +55,7 @@ func TestGitHubOutputIsEscaped(t *testing.T) {
 	if strings.Contains(annotations, "%0A") {
 		t.Errorf("the annotations contain an encoded line break: %q", annotations)
 	}
-	page := render(t, func(w io.Writer) error { return report.WriteMarkdown(w, run) })
+	page := render(t, func(w io.Writer) error { return report.WriteMarkdown(w, run, 0) })
 	_, text, _ := strings.Cut(page, "\n\n")
 	for line := range strings.Lines(text) {
 		if !strings.HasPrefix(line, "    ") || strings.ContainsAny(line, "\x1b\x00") {
@@ -67,7 +67,7 @@ func TestGitHubOutputIsEscaped(t *testing.T) {
 func TestGitHubWriteErrors(t *testing.T) {
 	run := pipelineRun()
 	for name, err := range map[string]error{
-		"markdown": report.WriteMarkdown(failingWriter{}, run), "annotations": report.WriteAnnotations(failingWriter{}, run),
+		"markdown": report.WriteMarkdown(failingWriter{}, run, 0), "annotations": report.WriteAnnotations(failingWriter{}, run),
 		"outputs": report.WriteOutputs(failingWriter{}, run),
 	} {
 		if !errors.Is(err, io.ErrShortWrite) {

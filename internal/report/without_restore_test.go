@@ -30,7 +30,7 @@ func allForms(t *testing.T, r report.Report) map[string]string {
 		"HTML":         func(w io.Writer) error { return report.WriteHTML(w, report.Page{Report: r}) },
 		"JSON":         func(w io.Writer) error { return report.WriteJSON(w, r) },
 		"JUnit":        func(w io.Writer) error { return report.WriteJUnit(w, r) },
-		"Markdown":     func(w io.Writer) error { return report.WriteMarkdown(w, summary) },
+		"Markdown":     func(w io.Writer) error { return report.WriteMarkdown(w, summary, 0) },
 		"history text": func(w io.Writer) error { return report.WriteHistory(w, history) },
 		"history HTML": func(w io.Writer) error { return report.WriteHistoryHTML(w, history) },
 		"history JSON": func(w io.Writer) error { return report.WriteJSON(w, history) },
@@ -79,7 +79,7 @@ func TestComparisonSaysWhichMethodsRestoredNothing(t *testing.T) {
 	var c report.Comparison
 	c.Add(report.MethodResult{Name: "restart"}, restartedDrill())
 	c.Add(report.MethodResult{Name: "db"}, intactDrill())
-	text := render(t, func(w io.Writer) error { return report.WriteMarkdown(w, c) })
+	text := render(t, func(w io.Writer) error { return report.WriteMarkdown(w, c, 0) })
 	if !strings.Contains(text, "restart passed without a restore") || strings.Contains(text, "db passed without") {
 		t.Errorf("want a note on restart only:\n%s", text)
 	}
