@@ -102,7 +102,7 @@ func (s *scenarioRun) report(runErr error) Report {
 		s.script.describe(&out)
 	}
 	if !s.hasFinished() {
-		out.Title += " (attempted, not completed)"
+		out.Title += report.TitleNotCompleted
 	}
 	return out.Hold(d.opts.Goals)
 }

@@ -230,6 +230,14 @@ exec "$real" "$@"
 		Expect(again.Out.Contents()).To(Equal(p.Out.Contents()))
 	})
 
+	It("ends a directory with the result of every file", func(ctx SpecContext) {
+		u := processUser()
+		u.put("a.yaml", []byte("steps: [wipe: all]"))
+		p := u.runScenario(filepath.Dir(u.put("b.yaml", []byte("steps: [writes: 5]"))), "--members", "1")
+		p.expectExit(ctx, 2)
+		Expect(string(p.Out.Contents())).To(MatchRegexp(`\na.yaml +NO VERDICT .*\nb.yaml +PASSED .*\n2 of 2 scenarios in `))
+	})
+
 	It("runs a directory in the action, with each file's own targets", Label("full"), func(ctx SpecContext) {
 		u := newUser()
 		u.put("a.yaml", []byte("members: 1\nsteps: [kill: all, heal: all]\nrto: 1ms"))

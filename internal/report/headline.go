@@ -33,7 +33,7 @@ func (r Report) Headline() string {
 	i := strings.LastIndex(r.Title, TitleRestoredAs)
 	switch {
 	case i < 0:
-		return r.Title + " (attempted, not completed)"
+		return r.Title + TitleNotCompleted
 	case r.Plan == nil && r.Runbook == nil:
 		return r.Title[:i] + ", not restored"
 	}

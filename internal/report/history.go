@@ -28,6 +28,8 @@ type RunSummary struct {
 	Host     string        `json:"host,omitempty"`
 	User     string        `json:"user,omitempty"`
 	SHA256   string        `json:"backupSHA256,omitempty"` // of the backup's database
+	// Scenario is the name of the scenario, if the run had one with a name or a file.
+	Scenario string `json:"scenario,omitempty"`
 	// Labels are the user's annotations.
 	Labels map[string]string `json:"labels,omitempty"`
 	// PassedWithoutRestore is set if the run passed although nothing was restored.
@@ -52,6 +54,8 @@ type History struct {
 	Runs   []RunSummary `json:"runs"`
 	// Kinds summarizes the runs of each kind.
 	Kinds []KindSummary `json:"kinds"`
+	// Scenarios summarizes the runs of each named scenario. Kinds counts them too.
+	Scenarios []KindSummary `json:"scenarios,omitempty"`
 }
 
 // Past returns the history entry for the report.
@@ -69,6 +73,7 @@ func (r Report) Past() RunSummary {
 		SHA256: r.databaseDigest(),
 		Labels: r.Labels,
 
+		Scenario:             r.scenarioName(),
 		PassedWithoutRestore: r.PassedWithoutRestore(),
 		continued:            r.continued(),
 		UsageError:           r.UsageError,
@@ -190,7 +195,7 @@ func NewHistory(folder string, size int64, runs []RunSummary) History {
 		slices.Sort(runs[i].Fell)
 		lastCounts[run.series] = run.counts
 	}
-	return History{Folder: folder, Size: size, Runs: runs, Kinds: summarizeKinds(runs)}
+	return History{Folder: folder, Size: size, Runs: runs, Kinds: summarizeKinds(runs), Scenarios: summarizeScenarios(runs)}
 }
 
 // Label returns the display form of the run's result.

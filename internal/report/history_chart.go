@@ -46,7 +46,7 @@ type scale struct {
 }
 
 // newHistoryCharts plots the runs, which must be sorted by time and must not be empty.
-func newHistoryCharts(rows []historyRow) *historyCharts {
+func newHistoryCharts(rows []historyRow, scenarios []KindSummary) *historyCharts {
 	axis := span{From: rows[0].At.UTC(), To: rows[len(rows)-1].At.UTC()}
 	// Pad each end by 2%, so that no point lies on an edge. The minimum keeps the axis of a single run from being empty.
 	margin := max(axis.length()/50, time.Minute)
@@ -63,13 +63,12 @@ func newHistoryCharts(rows []historyRow) *historyCharts {
 		charts.Results = append(charts.Results, row.point(axis, row.resultText()))
 	}
 	for _, kind := range kinds() {
-		m := measurement{
-			title:  "Recovery time: " + strings.ToLower(kind.Title()),
-			value:  func(row historyRow) int64 { return int64(row.Recovery) },
-			format: func(value int64) string { return formatDuration(time.Duration(value)) },
-			scale:  durationScale,
+		charts.add(recoveryTime(strings.ToLower(kind.Title())).plot(axis, rowsOf(rows, kind, "")))
+	}
+	for _, s := range scenarios { // there can be many, so a single run gets no chart
+		if c := recoveryTime(s.Scenario).plot(axis, rowsOf(rows, s.Kind, s.Scenario)); len(c.Points) > 1 {
+			charts.add(c)
 		}
-		charts.add(m.plot(axis, rowsOfKind(rows, kind)))
 	}
 	for _, m := range []measurement{
 		{
@@ -88,6 +87,15 @@ func newHistoryCharts(rows []historyRow) *historyCharts {
 		charts.add(m.plot(axis, rows))
 	}
 	return charts
+}
+
+func recoveryTime(subject string) measurement {
+	return measurement{
+		title:  "Recovery time: " + subject,
+		value:  func(row historyRow) int64 { return int64(row.Recovery) },
+		format: func(value int64) string { return formatDuration(time.Duration(value)) },
+		scale:  durationScale,
+	}
 }
 
 // add adds a chart, unless it is empty.

@@ -20,6 +20,8 @@ type Tally struct {
 // KindSummary summarizes the runs of one kind.
 type KindSummary struct {
 	Kind Kind `json:"kind"`
+	// Scenario is set if the summary covers only the runs of that scenario.
+	Scenario string `json:"scenario,omitempty"`
 	Tally
 	// Median and Longest are recovery times, or 0 if no run measured one. They exclude the runs that restored nothing.
 	Median  time.Duration `json:"medianRecoveryNanoseconds,omitempty"`
@@ -56,6 +58,9 @@ func summarizeKinds(runs []RunSummary) []KindSummary {
 // line returns the summary for the text form of a history.
 func (s KindSummary) line() string {
 	text := s.Kind.Title() + ": " + s.String()
+	if s.Scenario != "" {
+		text = "Scenario " + s.Scenario + ": " + s.String()
+	}
 	if s.Median > 0 {
 		text += "; median recovery time " + formatDuration(s.Median)
 	}

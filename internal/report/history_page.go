@@ -45,9 +45,11 @@ type historyView struct {
 	Kinds  []kindView
 	Charts *historyCharts // nil if no run has a time
 	Months []month        // newest first
+
+	Scenarios []kindView // Kinds excludes their runs
 }
 
-// kindView is the summary of one kind of run on the history page.
+// kindView is the summary of one kind of run, or of one scenario, on the history page.
 type kindView struct {
 	KindSummary
 	Latest     historyRow
@@ -81,13 +83,16 @@ func newHistoryView(h History) historyView {
 	}
 	v.Hosts = describeHosts(hosts)
 	v.Months = groupByMonth(rows)
-	for _, summary := range h.Kinds {
-		v.Kinds = append(v.Kinds, newKindView(summary, rowsOfKind(rows, summary.Kind)))
+	for _, summary := range h.kindsWithoutScenarios() {
+		v.Kinds = append(v.Kinds, newKindView(summary, rowsOf(rows, summary.Kind, "")))
+	}
+	for _, summary := range h.Scenarios {
+		v.Scenarios = append(v.Scenarios, newKindView(summary, rowsOf(rows, summary.Kind, summary.Scenario)))
 	}
 	if dated := datedRows(rows); len(dated) > 0 {
 		v.From = dated[0].At
 		v.To = dated[len(dated)-1].At
-		v.Charts = newHistoryCharts(dated)
+		v.Charts = newHistoryCharts(dated, h.Scenarios)
 	}
 	return v
 }
@@ -107,8 +112,9 @@ func newKindView(summary KindSummary, rows []historyRow) kindView {
 	return v
 }
 
-func rowsOfKind(rows []historyRow, kind Kind) []historyRow {
-	return slices.DeleteFunc(slices.Clone(rows), func(row historyRow) bool { return row.Kind != kind })
+// rowsOf returns the runs of a kind that belong to the named scenario or, for "", to none.
+func rowsOf(rows []historyRow, kind Kind, scenario string) []historyRow {
+	return slices.DeleteFunc(slices.Clone(rows), func(row historyRow) bool { return row.Kind != kind || row.Scenario != scenario })
 }
 
 func datedRows(rows []historyRow) []historyRow {
@@ -168,7 +174,7 @@ func (m month) Kinds() []KindSummary {
 }
 
 // Subject returns the backup's full path, or the description of the test if it had no backup.
-func (row historyRow) Subject() string { return cmp.Or(row.backupPath, row.Test) }
+func (row historyRow) Subject() string { return cmp.Or(row.backupPath, row.Scenario, row.Test) }
 
 // link is a hyperlink to a report.
 type link struct {

@@ -29,7 +29,7 @@ func WriteHistory(w io.Writer, h History) error {
 			lines = slices.Concat(lines, []string{""}, details, []string{""})
 		}
 	}
-	lines = append(lines, mapSlice(h.Kinds, KindSummary.line)...)
+	lines = append(lines, mapSlice(slices.Concat(h.kindsWithoutScenarios(), h.Scenarios), KindSummary.line)...)
 	total := fmt.Sprintf("%s in %s, %s", pluralize(int64(len(h.Runs)), "run"), h.Folder, formatSize(h.Size))
 	return WriteLines(w, append(lines, total))
 }

@@ -179,6 +179,15 @@ func (s *Scenario) subjectText(subject string) string {
 	return fmt.Sprintf("steps %d to %d", first+1, next)
 }
 
+// claimSuffix returns the steps that a claim covers, in parentheses, if there are several histories. The scenario may be nil.
+func (s *Scenario) claimSuffix(claim verify.Claim) string {
+	label, _, _ := strings.Cut(claim.Text, ": ")
+	if s == nil || !strings.HasPrefix(label, "history ") {
+		return ""
+	}
+	return " (" + s.subjectText(label) + ")"
+}
+
 // lossSuffix says which loss is shown if several recoveries can have one. The scenario may be nil.
 func (s *Scenario) lossSuffix() string {
 	if s == nil {

@@ -1,0 +1,76 @@
+package report
+
+import (
+	"fmt"
+	"io"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/wrap"
+)
+
+// The parts of a title that do not identify a scenario.
+const (
+	// TitleNotCompleted ends the title of a drill that stopped early.
+	TitleNotCompleted = " (attempted, not completed)"
+	// titleUnnamed starts the title of a scenario that has neither a name nor a file, such as a random one.
+	titleUnnamed = "scenario with "
+)
+
+// scenarioName returns the name that a scenario has in every run, whatever the result. It includes the file, because two files can give
+// their scenarios the same name. It is empty for other drills, and for a scenario that has neither a name nor a file.
+func (r Report) scenarioName() string {
+	if r.Scenario == nil {
+		return ""
+	}
+	name := strings.ReplaceAll(r.Title, TitleNotCompleted, "")
+	switch file := filepath.Base(r.Scenario.File); {
+	case r.Scenario.File == "" && strings.HasPrefix(name, titleUnnamed):
+		return ""
+	case r.Scenario.File != "" && !strings.HasPrefix(name, file):
+		name += " (" + file + ")"
+	}
+	return oneLine(name)
+}
+
+// WriteScenarios writes a line for each scenario of a run, and how many of the planned ones had each result.
+func WriteScenarios(w io.Writer, s Summary, planned int) error {
+	rows := [][]string{{"SCENARIO", "RESULT", "RECOVERY", ""}}
+	for _, r := range s.Drills {
+		const maxNoteColumns = 100 // the scenario's own result has the rest
+		note := wrap.Truncate(r.whyNotPassed(), maxNoteColumns)
+		if r.PassedWithoutRestore() {
+			note = withoutRestore
+		}
+		rows = append(rows, []string{r.scenarioName(), r.Result().label(), formatOr(r.Past().Recovery, formatDuration, "-"), note})
+	}
+	total := fmt.Sprintf("%d of %d scenarios in %s: %s", len(s.Drills), planned, s.Elapsed.Round(time.Second), s.countsText())
+	return WriteLines(w, append(Table(rows, wrap.WidthOf(w)), total))
+}
+
+// summarizeScenarios returns a summary for each scenario that has a name, sorted by that name.
+func summarizeScenarios(runs []RunSummary) (summaries []KindSummary) {
+	names := mapSlice(runs, func(run RunSummary) string { return run.Scenario })
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
+		if name == "" {
+			continue
+		}
+		for _, summary := range summarizeKinds(runsOfScenario(runs, name)) {
+			summary.Scenario = name
+			summaries = append(summaries, summary)
+		}
+	}
+	return summaries
+}
+
+// runsOfScenario returns the runs of the named scenario or, for "", those of no named scenario.
+func runsOfScenario(runs []RunSummary, name string) []RunSummary {
+	return slices.DeleteFunc(slices.Clone(runs), func(run RunSummary) bool { return run.Scenario != name })
+}
+
+// kindsWithoutScenarios is like Kinds, without the runs that Scenarios covers.
+func (h History) kindsWithoutScenarios() []KindSummary {
+	return summarizeKinds(runsOfScenario(h.Runs, ""))
+}

@@ -1,0 +1,76 @@
+package report_test
+
+import (
+	"io"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+)
+
+// asScenario turns a drill into a run of the scenario "Site lost" from the given file.
+func asScenario(r report.Report, file string, recovery time.Duration) report.Report {
+	r.Title = "Site lost"
+	if r.Result() != report.Passed {
+		r.Title += report.TitleNotCompleted
+	}
+	r.RTO.Total = recovery
+	r.Scenario = &report.Scenario{File: file, Steps: []report.ScenarioStep{{History: 1}, {History: 1}, {History: 2}}}
+	return r
+}
+
+func TestJUnitNamesOfScenariosAreUnique(t *testing.T) {
+	var names []string
+	for _, file := range []string{"ci/a.yaml", "ci/b.yaml"} {
+		r := asScenario(intactDrill(), file, time.Second)
+		r.Verdict.Claims = []verify.Claim{{Name: "prefix", Text: "history 1: a"}, {Name: "prefix", Text: "history 2: b"}}
+		junit := render(t, func(w io.Writer) error { return report.WriteJUnit(w, r) })
+		names = append(names, regexp.MustCompile(`classname="[^"]*" name="[^"]*"`).FindAllString(junit, -1)...)
+	}
+	want := `classname="etcd-drill.Site lost (b.yaml)" name="claim prefix (steps 1 to 2)"`
+	if unique := slices.Compact(slices.Sorted(slices.Values(names))); len(unique) != len(names) || !slices.Contains(names, want) {
+		t.Errorf("got %q, want unique names that include %s", names, want)
+	}
+}
+
+func TestHistorySeparatesScenarios(t *testing.T) {
+	unnamed := asScenario(intactDrill(), "", time.Minute)
+	unnamed.Title = "scenario with 3 steps"
+	h := report.NewHistory(".drill", 0, []report.RunSummary{
+		asScenario(intactDrill(), "a.yaml", time.Second).Past(), asScenario(damagedDrill(), "/src/a.yaml", 3*time.Second).Past(),
+		asScenario(intactDrill(), "b.yaml", 9*time.Second).Past(), unnamed.Past(),
+	})
+	want := `Rehearsals: 1 of 1 passed; median recovery time 1m0s
+Scenario Site lost (a.yaml): 1 of 2 passed, 1 failed; median recovery time 2.0s
+Scenario Site lost (b.yaml): 1 of 1 passed; median recovery time 9.0s
+`
+	if got := render(t, func(w io.Writer) error { return report.WriteHistory(w, h) }); !strings.Contains(got, want) {
+		t.Errorf("got:\n%s\nwant:\n%s", got, want)
+	}
+	page := render(t, func(w io.Writer) error { return report.WriteHistoryHTML(w, h) })
+	for _, want := range []string{">Site lost (b.yaml)</a>", "<h2>Recovery time: Site lost (a.yaml)</h2>", "<p>1 of 1 run</p>"} {
+		if !strings.Contains(page, want) {
+			t.Errorf("the page lacks %s", want)
+		}
+	}
+	if len(h.Kinds) != 1 || h.Kinds[0].Runs != 4 {
+		t.Errorf("got %+v, want the JSON's kinds to count every run", h.Kinds)
+	}
+}
+
+func TestScenariosEndWithOneSummary(t *testing.T) {
+	missed := asScenario(intactDrill(), "a.yaml", 2*time.Second).Hold(report.Goals{RTO: new(time.Second)})
+	s := summaryOf(missed, asScenario(intactDrill(), "b.yaml", time.Second))
+	want := `SCENARIO            RESULT  RECOVERY
+Site lost (a.yaml)  FAILED  2.0s      RTO 1s: 2.0s, MISSED
+Site lost (b.yaml)  PASSED  1.0s
+2 of 3 scenarios in 0s: 1 PASSED, 1 FAILED
+`
+	if got := render(t, func(w io.Writer) error { return report.WriteScenarios(w, s, 3) }); got != want {
+		t.Errorf("got:\n%s\nwant:\n%s", got, want)
+	}
+}
