@@ -34,6 +34,7 @@ type engine struct {
 	state     *scenario.State
 	original  *harness.Cluster // nil until it has started
 	cluster   *harness.Cluster
+	lanes     memberLog
 	injuries  map[string][]injury // by member, the faults under which it keeps running
 	filtered  []string            // the members that have packet filter rules
 	loss      *quorumLoss         // nil while the cluster may have quorum
@@ -183,6 +184,7 @@ func (e *engine) narrate(step report.ScenarioStep, position, progress string, ru
 	step.History = len(e.histories)
 	step.StartedAt = time.Now()
 	e.story = append(e.story, step)
+	e.lanes.follow(e.state, step.StartedAt)
 	err := e.drill.events.Emit(artifacts.EventScenarioStep, "%s", progress)
 	if err == nil {
 		err = run()
@@ -254,17 +256,30 @@ func (e *engine) runAll(ctx context.Context, steps []scenario.Step) error {
 		if !step.EndsHistory() { // a recovery needs the old state until it has stopped the old cluster
 			e.state.Apply(step)
 		}
+		began := time.Now()
 		if err := e.run(ctx, step, before); err != nil {
 			return err
 		}
 		if step.EndsHistory() {
 			return nil
 		}
+		e.lanes.followStep(e.state, step, began)
+		if step.Verb == scenario.Partition { // a partition with several sides is a single fault, whichever side costs quorum
+			step.Target = targetsOf(steps)
+		}
 		if err := e.settle(ctx, step, startedAt); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// targetsOf returns the members that are the targets of elementary steps.
+func targetsOf(steps []scenario.Step) (names []string) {
+	for _, step := range steps {
+		names = append(names, step.Target...)
+	}
+	return slices.Compact(slices.Sorted(slices.Values(names)))
 }
 
 // run makes the cluster follow an elementary step. before is the state before that step.

@@ -73,6 +73,7 @@ func (e *engine) recoverCluster(ctx context.Context, step scenario.Step) error {
 	}
 	e.cluster = rec.Restored.Cluster
 	e.state.Apply(step)
+	e.lanes.follow(e.state, time.Now())
 	e.loss = nil
 	e.rejecting = nil
 	e.filtered = nil
@@ -130,8 +131,10 @@ func (e *engine) replaceCluster(ctx context.Context, step scenario.Step) (err er
 		return err
 	}
 	if step.Restores() {
+		e.lanes.beginRecovery(e.state.Members(), step.Target)
 		rec.Plan, err = e.planRestore(ctx, step)
 	} else {
+		e.lanes.beginRecovery(nil, e.state.Members())
 		rec.Plan, err = d.PlanForce(rec.Down, step.Target[0])
 	}
 	if err != nil {

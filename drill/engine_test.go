@@ -91,6 +91,30 @@ func TestScenarioDoesNotProlongAShortOutage(t *testing.T) {
 	}
 }
 
+func TestScenarioRecordsItsMembersAndTheStepsThatDidNotRun(t *testing.T) {
+	etcdtest.SkipIfShort(t)
+	t.Parallel()
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	opts := scenarioOptions(t)
+	opts.Notify = func(event drill.Event) {
+		if strings.HasPrefix(event.Text, "step 4,") {
+			cancel()
+		}
+	}
+	result, _ := drill.Rehearse(ctx, scenarioSpec(1, "backup: a; wipe: m1; restore: a; wait: 1m; kill: m1"), opts)
+	var got []string
+	for _, change := range result.Scenario.MemberChanges {
+		got = append(got, strings.Join(append([]string{change.Member, string(change.State)}, change.Faults...), " "))
+	}
+	if want := []string{"m1 running", "m1 faulty wipe", "m1 recovering", "m1 running"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+	if got := result.Scenario.NotRun; !slices.Equal(got, []string{"kill: m1"}) {
+		t.Errorf("got %q, want only the last step not to have run", got)
+	}
+}
+
 func TestScenarioDeletesVerifiedData(t *testing.T) {
 	etcdtest.SkipIfShort(t)
 	t.Parallel()

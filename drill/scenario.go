@@ -98,6 +98,9 @@ func (s *scenarioRun) report(runErr error) Report {
 			out.Failure = errors.Join(runErr, err).Error()
 		}
 	}
+	for _, step := range s.scenario.Steps[min(len(out.Scenario.Steps), len(s.scenario.Steps)):] {
+		out.Scenario.NotRun = append(out.Scenario.NotRun, step.String())
+	}
 	if d.spec.App != nil {
 		s.script.describe(&out)
 	}
@@ -113,6 +116,7 @@ func (s *scenarioRun) hasFinished() bool { return s.engine != nil && s.engine.fi
 func (e *engine) describe(out *Report) error {
 	err := e.describeHistories(out)
 	out.Scenario.Steps = append(out.Scenario.Steps, e.story...)
+	out.Scenario.MemberChanges = e.lanes.changes
 	if e.app != nil {
 		withoutWorkload(out)
 	}

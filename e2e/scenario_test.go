@@ -205,6 +205,15 @@ exec "$real" "$@"
 		Expect(p.report().Scenario.Recoveries()).To(HaveLen(2))
 	})
 
+	It("names every member of a partition that costs quorum", func(ctx SpecContext) {
+		u := newUser()
+		path := u.put("a.yaml", []byte("steps: [partition: all]"))
+		requireFaultsOf(ctx, path)
+		p := u.runScenario(path)
+		p.expectExit(ctx, 0)
+		Expect(p.report().Outage.Victims).To(HaveExactElements("m1", "m2", "m3"))
+	})
+
 	It("repeats a scenario with new seeds", Label("full"), func(ctx SpecContext) {
 		p := processUser().runSteps("kill: m1; heal: m1", "--members", "1", "--count", "2")
 		p.expectExit(ctx, 0)

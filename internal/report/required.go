@@ -55,6 +55,9 @@ func (r Report) checkRows(state verify.State, label, class string) (rows []check
 			}
 		}
 		reason := cmp.Or(result.Reason, "the evidence has no result for this check")
+		if r.Scenario != nil && reason == verify.ClusterKept.Text() { // a different step may have replaced the cluster
+			reason = "these steps restore nothing, so they leave no old cluster behind"
+		}
 		row := checkRow{Check: string(result.Check), Label: label, Class: class, Reason: reason}
 		if partial {
 			row.Subjects = "(" + strings.Join(slices.Compact(subjects), ", ") + ")"

@@ -16,6 +16,10 @@ type Scenario struct {
 	File string `json:"file,omitempty"`
 	// Steps has the steps that started. The last one of a complete run is the final verification.
 	Steps []ScenarioStep `json:"steps"`
+	// NotRun has the text of the steps that did not start, without the final verification.
+	NotRun []string `json:"notRun,omitempty"`
+	// MemberChanges has each member's state at the first step, and every later change, in order. Earlier releases did not store it.
+	MemberChanges []MemberChange `json:"memberChanges,omitempty"`
 }
 
 // ScenarioStep is one step of a scenario.
@@ -65,72 +69,6 @@ func (s *Scenario) Recoveries() (recoveries []ScenarioRecovery) {
 // hasFinished reports whether the final verification has run to its end.
 func (s *Scenario) hasFinished() bool {
 	return slices.ContainsFunc(s.Steps, func(step ScenarioStep) bool { return step.Final && step.Done })
-}
-
-// stepRow is a step as it is shown.
-type stepRow struct {
-	Number string // empty for the final verification
-	Text   string
-	Notes  []string
-}
-
-// rows returns the steps as they are shown.
-func (s *Scenario) rows() (rows []stepRow) {
-	for i, step := range s.Steps {
-		row := stepRow{Text: step.Text, Notes: slices.Concat(step.Recovery.notes(), step.Leased.Lines())}
-		if !step.Final {
-			row.Number = strconv.Itoa(i + 1)
-		}
-		words := strings.FieldsFunc(step.Text, func(r rune) bool { return strings.ContainsRune(" ,[]{}", r) })
-		if slices.ContainsFunc(step.Members, func(name string) bool { return !slices.Contains(words, name) }) {
-			row.Text += " (" + strings.Join(step.Members, ", ") + ")"
-		}
-		if !step.Done {
-			row.Notes = append(row.Notes, "the run stopped here")
-		}
-		rows = append(rows, row)
-	}
-	return rows
-}
-
-// notes describes the time, the loss and the cluster ID of a recovery, which may be nil.
-func (r *ScenarioRecovery) notes() (notes []string) {
-	if r == nil || !r.RTO.Complete {
-		return nil
-	}
-	text := "recovered in " + formatDuration(r.RTO.Total)
-	if !r.QuorumLost {
-		text += " (quorum was not lost)"
-	}
-	if r.Loss != nil {
-		text += fmt.Sprintf(" at revision %d, %s lost", r.RestorePoint, pluralize(r.Loss.Writes, "acknowledged write"))
-	}
-	switch {
-	case r.NewCluster == 0:
-		return []string{text}
-	case r.NewCluster == r.OldCluster:
-		return []string{text, "same cluster ID " + r.NewCluster.String()}
-	}
-	ids := fmt.Sprintf("new cluster ID %s (was %s)", r.NewCluster, r.OldCluster)
-	if r.Plan != nil {
-		ids += "; " + r.Plan.hashText()
-	}
-	return []string{text, ids}
-}
-
-// lines returns the steps for the text form. The scenario may be nil.
-func (s *Scenario) lines() []string {
-	if s == nil {
-		return nil
-	}
-	var lines []string
-	for _, row := range s.rows() {
-		lines = append(lines, fmt.Sprintf("%-3s %s", row.Number, row.Text))
-		for _, note := range row.Notes {
-			lines = append(lines, "      "+note)
-		}
-	}
-	return labelLines("Steps:", lines)
 }
 
 // count returns the number of recoveries that match.
@@ -197,21 +135,4 @@ func (s *Scenario) lossSuffix() string {
 		return fmt.Sprintf(" (the largest count and time of %d recoveries)", n)
 	}
 	return ""
-}
-
-// steps returns a lane for each step of a scenario.
-func (t timeline) steps(s *Scenario) (lanes []lane) {
-	for i, row := range s.rows() {
-		step := s.Steps[i]
-		name := "end"
-		if row.Number != "" {
-			name = "step " + row.Number
-		}
-		class := "phase"
-		if step.Recovery != nil {
-			class = "new"
-		}
-		lanes = append(lanes, lane{Name: name, Parts: []segment{t.segment(step.StartedAt, step.StartedAt.Add(step.Duration), class, row.Text)}})
-	}
-	return lanes
 }

@@ -25,6 +25,7 @@ type State struct {
 type member struct {
 	name   string
 	down   bool
+	downBy string          // the name of the fault that took it down
 	loss   *faults.Traits  // the fault that destroyed its data, or nil
 	faults []faults.Traits // the faults under which it keeps running
 	// inSync is set while it follows the leader.
@@ -161,6 +162,28 @@ func (s *State) SeparatedFrom(name string) []string {
 	return s.names(func(m member) bool { return s.separated(name, m.name) })
 }
 
+// FaultsOf returns the names of the faults that are in effect on a member. For one that is down, it returns only the fault that destroyed
+// its data or else took it down.
+func (s *State) FaultsOf(name string) (names []string) {
+	m := s.member(name)
+	switch {
+	case m.loss != nil:
+		return []string{m.loss.Name}
+	case m.down:
+		return []string{m.downBy}
+	}
+	for _, fault := range m.faults {
+		names = append(names, fault.Name)
+	}
+	if inGroup(s.sides, name) {
+		names = append(names, string(Partition))
+	}
+	if inGroup(s.cuts, name) {
+		names = append(names, string(Cut))
+	}
+	return names
+}
+
 // Restorable reports whether the requests so far allow a backup, a restore or a forced cluster.
 func (s *State) Restorable() bool { return !s.conditions.unrestorable }
 
@@ -232,6 +255,7 @@ func (m *member) inject(fault faults.Traits) {
 		return
 	}
 	m.down = true
+	m.downBy = fault.Name
 	m.flushed = fault.Flushes
 	m.faults = nil // they end with the process
 	if fault.Destroys {

@@ -1,0 +1,148 @@
+package report
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+)
+
+// stepRow is a step of a scenario as it is shown.
+type stepRow struct {
+	Number   string // empty for the final verification
+	Result   Result // empty if the step did not start
+	Duration string
+	Text     string
+	Notes    []string
+}
+
+// Mark returns the step's result in words.
+func (row stepRow) Mark() string {
+	if row.Result == "" {
+		return "not run"
+	}
+	return strings.ToLower(row.Result.label())
+}
+
+// stepRows returns the steps of the report's scenario that started, followed by those that did not.
+func (r Report) stepRows() (rows []stepRow) {
+	s := r.Scenario
+	for i := range s.Steps {
+		rows = append(rows, r.stepRow(i))
+	}
+	for _, text := range s.NotRun {
+		rows = append(rows, stepRow{Number: strconv.Itoa(len(rows) + 1), Text: text})
+	}
+	if len(rows) > 0 && !slices.ContainsFunc(s.Steps, func(step ScenarioStep) bool { return step.Final }) {
+		rows = append(rows, stepRow{Text: "the final verification"})
+	}
+	return rows
+}
+
+// stepRow returns the row of the step with the given index.
+func (r Report) stepRow(i int) stepRow {
+	step := r.Scenario.Steps[i]
+	row := stepRow{
+		Result:   Passed,
+		Duration: formatShortDuration(step.Duration),
+		Text:     step.Text,
+		Notes:    slices.Concat(r.recoveryNotes(step.Recovery), step.Leased.Lines()),
+	}
+	if !step.Final {
+		row.Number = strconv.Itoa(i + 1)
+	}
+	words := strings.FieldsFunc(step.Text, func(r rune) bool { return strings.ContainsRune(" ,[]{}", r) })
+	if slices.ContainsFunc(step.Members, func(name string) bool { return !slices.Contains(words, name) }) {
+		row.Text += " (" + strings.Join(step.Members, ", ") + ")"
+	}
+	if i == len(r.Scenario.Steps)-1 { // a run stops at the step after which it sees a problem, even if that step has finished
+		row.Result = r.resultWithoutTargets()
+	}
+	for _, target := range r.Targets {
+		if step.Recovery.misses(target) {
+			row.Result = Failed
+			row.Notes = append(row.Notes, "target missed: "+targetLabel(target.Name))
+		}
+	}
+	if !step.Done {
+		row.Result = worstResult(row.Result, NoVerdict)
+		row.Notes = append(row.Notes, "the run stopped here")
+	}
+	return row
+}
+
+// misses reports whether the recovery, which may be nil, is one of those that made the scenario miss a target.
+func (r *ScenarioRecovery) misses(target Target) bool {
+	switch {
+	case r == nil || target.result() != Failed:
+		return false
+	case target.Name == TargetRTO:
+		return int64(r.RTO.Total) > target.Wanted
+	case r.Loss == nil:
+		return false
+	case target.Name == TargetRPO && target.Wanted > 0:
+		return int64(r.Loss.Window) > target.Wanted
+	}
+	return r.Loss.Writes > target.Wanted // an RPO of 0 also allows no lost write
+}
+
+// recoveryNotes describes the time, the loss and the cluster ID of a recovery, which may be nil.
+func (r Report) recoveryNotes(recovered *ScenarioRecovery) []string {
+	if recovered == nil || !recovered.RTO.Complete {
+		return nil
+	}
+	text := "recovered in " + formatDuration(recovered.RTO.Total)
+	if !recovered.QuorumLost {
+		text += " (quorum was not lost)"
+	}
+	if recovered.Loss != nil {
+		text += fmt.Sprintf(" at revision %d, %s lost", recovered.RestorePoint, pluralize(recovered.Loss.Writes, "acknowledged write"))
+	}
+	switch recovered.NewCluster {
+	case 0:
+		return []string{text}
+	case recovered.OldCluster:
+		return []string{text, "same cluster ID " + recovered.NewCluster.String()}
+	}
+	ids := fmt.Sprintf("new cluster ID %s (was %s)", recovered.NewCluster, recovered.OldCluster)
+	if r.hasFenced(recovered.History) {
+		ids += "; old member fenced off"
+	}
+	if recovered.Plan != nil {
+		ids += "; " + recovered.Plan.hashText()
+	}
+	return []string{text, ids}
+}
+
+// hasFenced reports whether every member passed the fencing check at the end of the history with the given number.
+func (r Report) hasFenced(history int) (fenced bool) {
+	for _, result := range r.Verdict.Checks {
+		_, number, isLabeled := strings.Cut(result.Subject, "history ")
+		if result.Check != verify.CheckFence || isLabeled && number != strconv.Itoa(history) {
+			continue
+		}
+		if fenced = result.State == verify.Passed; !fenced {
+			break
+		}
+	}
+	return fenced
+}
+
+// stepLines returns the steps of the scenario, if there is one, for the text form.
+func (r Report) stepLines() []string {
+	if r.Scenario == nil {
+		return nil
+	}
+	rows := r.stepRows()
+	markWidth := slices.Max(append(mapSlice(rows, func(row stepRow) int { return len(row.Mark()) }), 0))
+	var lines []string
+	for _, row := range rows {
+		lines = append(lines, fmt.Sprintf("%-3s %-*s %5s  %s", row.Number, markWidth, row.Mark(), row.Duration, row.Text))
+		for _, note := range row.Notes {
+			lines = append(lines, "      "+note)
+		}
+	}
+	return labelLines("Steps:", lines)
+}

@@ -1,0 +1,156 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+)
+
+// MemberChange is the time from which a member of a scenario was in a different state.
+type MemberChange struct {
+	Member string      `json:"member"`
+	At     time.Time   `json:"at"`
+	State  MemberPhase `json:"state"`
+	// Faults names the faults that are in effect on the member. It is empty unless State is MemberFaulty.
+	Faults []string `json:"faults,omitempty"`
+}
+
+// MemberPhase is the state to which the steps of a scenario have brought a member.
+type MemberPhase string
+
+// The states of a member.
+const (
+	MemberRunning    MemberPhase = "running"
+	MemberFaulty     MemberPhase = "faulty"
+	MemberRecovering MemberPhase = "recovering" // its cluster was stopped for a restore or a forced cluster, which is not complete yet
+	MemberRemoved    MemberPhase = "removed"
+)
+
+// verificationShare is the largest part of a scenario's timeline that follows its last action: one in this many.
+const verificationShare = 10
+
+// faultColors is the number of CSS classes fault0, fault1 and so on.
+const faultColors = 6
+
+// span returns the time from the first step to the end of the last one. It is empty if no step started.
+func (s *Scenario) span() span {
+	if len(s.Steps) == 0 {
+		return span{}
+	}
+	last := s.Steps[len(s.Steps)-1]
+	return span{From: s.Steps[0].StartedAt, To: last.StartedAt.Add(last.Duration)}
+}
+
+// scenarioAxis returns the time that a scenario's timeline shows. It omits most of the verification at the end, which can take longer than
+// all steps together.
+func (r Report) scenarioAxis() span {
+	s := r.Scenario
+	whole := s.span()
+	lastAction := whole.From
+	for _, step := range s.Steps {
+		endsWithVerification := step.Final || step.Recovery != nil && step.Recovery.History > 0 && s.hasStartedMemberSince(step.StartedAt)
+		if !endsWithVerification {
+			lastAction = later(lastAction, step.StartedAt.Add(step.Duration))
+		}
+	}
+	for _, change := range s.MemberChanges {
+		lastAction = later(lastAction, change.At)
+	}
+	for _, phase := range r.Phases { // the final step can include a recovery
+		if phase.Name == PhaseRecover {
+			lastAction = later(lastAction, phase.StartedAt.Add(phase.Duration))
+		}
+	}
+	if end := lastAction.Add(lastAction.Sub(whole.From) / (verificationShare - 1)); end.After(whole.From) && end.Before(whole.To) {
+		whole.To = end
+	}
+	return whole
+}
+
+func (s *Scenario) hasStartedMemberSince(at time.Time) bool {
+	return slices.ContainsFunc(s.MemberChanges, func(c MemberChange) bool { return c.State == MemberRunning && c.At.After(at) })
+}
+
+// addScenario adds the lanes of a scenario's steps and members, with their legend.
+func (v *timeView) addScenario(r Report, axis timeline) {
+	s := r.Scenario
+	v.Lanes = []lane{axis.steps(r)}
+	names := mapSlice(s.MemberChanges, func(c MemberChange) string { return c.Member })
+	for _, name := range slices.Compact(slices.SortedFunc(slices.Values(names), byNumber)) {
+		changes := slices.DeleteFunc(slices.Clone(s.MemberChanges), func(c MemberChange) bool { return c.Member != name })
+		member := lane{Name: name, Parts: axis.memberStates(changes, s)}
+		v.Lanes = append(v.Lanes, member)
+		for _, part := range member.Parts {
+			if entry := (legendEntry{Class: part.Class, Text: part.Label}); !slices.Contains(v.Legend, entry) {
+				v.Legend = append(v.Legend, entry)
+			}
+		}
+	}
+	if omitted := s.span().To.Sub(axis.span.To); omitted > 0 {
+		v.Notes = append(v.Notes, fmt.Sprintf("The chart omits the last %s of the verification.", formatShortDuration(omitted)))
+	}
+}
+
+// legendEntry explains a color.
+type legendEntry struct {
+	Class string // CSS class
+	Text  string
+}
+
+// steps returns the lane of a scenario's steps. A step that is too narrow for its text is labeled with its number.
+func (t timeline) steps(r Report) lane {
+	steps := lane{Name: "steps"}
+	for i, step := range r.Scenario.Steps {
+		row := r.stepRow(i)
+		class := "phase"
+		if row.Result != Passed {
+			class = "phase " + string(row.Result)
+		}
+		part := t.segment(step.StartedAt, step.StartedAt.Add(step.Duration), class, strings.TrimSpace(row.Number+" "+row.Text))
+		part.Short = cmp.Or(row.Number, "verify")
+		if step.StartedAt.Before(t.span.To) {
+			steps.Parts = append(steps.Parts, part)
+		}
+	}
+	return steps
+}
+
+// memberStates returns the segments of a member's lane, given its changes.
+func (t timeline) memberStates(changes []MemberChange, s *Scenario) (parts []segment) {
+	recovered := slices.IndexFunc(s.MemberChanges, func(c MemberChange) bool { return c.State == MemberRecovering })
+	faults := s.faultLabels()
+	for i, change := range changes {
+		until := s.span().To
+		if i+1 < len(changes) {
+			until = changes[i+1].At
+		}
+		class, label := "old", "running"
+		switch {
+		case change.State == MemberRemoved || until.Equal(change.At):
+			continue
+		case change.State == MemberFaulty:
+			label = change.faultLabel()
+			class = fmt.Sprintf("fault%d", slices.Index(faults, label)%faultColors)
+		case change.State == MemberRecovering:
+			class, label = "stopped", "being recovered"
+		case recovered >= 0 && change.At.After(s.MemberChanges[recovered].At):
+			class, label = "new", "running after recovery"
+		}
+		parts = append(parts, t.segment(change.At, until, class, label))
+	}
+	return parts
+}
+
+func (c MemberChange) faultLabel() string { return strings.Join(c.Faults, " + ") }
+
+// faultLabels returns the distinct labels of the members' faults, in the order of their first appearance.
+func (s *Scenario) faultLabels() (labels []string) {
+	for _, change := range s.MemberChanges {
+		if label := change.faultLabel(); label != "" && !slices.Contains(labels, label) {
+			labels = append(labels, label)
+		}
+	}
+	return labels
+}
