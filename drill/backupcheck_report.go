@@ -71,6 +71,8 @@ func (c *backupCheck) backupReport(bump uint64) *report.Backup {
 		Against:        c.difference,
 		ComparedOnly:   d.spec.UserBackup.Restored != nil,
 	}
+	out.FreeBytes = c.contents.FreeBytes
+	out.OldRevisionBytes = c.contents.OldRevisionBytes
 	if c.origin != nil {
 		out.Given = c.origin.From.Endpoint
 	}

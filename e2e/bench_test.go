@@ -79,6 +79,7 @@ var _ = Describe("a benchmark", Label("bench", "etcd", "command:bench"), func() 
 		b := p.benchmark()
 		Expect(b.Configurations).To(HaveExactElements(And(
 			HaveField("Name", "backup=-/members=1"), HaveField("Keys", BeEquivalentTo(547)), HaveField("Samples", HaveLen(2)))))
+		Expect(b.Configurations[0].Reclaimable).To(HaveField("OldRevisionBytes", BeNumerically(">", 0)))
 		Expect(b.Warnings).NotTo(ContainElement(ContainSubstring("plain HTTP")))
 		Expect(string(must(os.ReadFile(filepath.Join(p.out, "junit.xml"))))).To(ContainSubstring(`name="rto backup=-/members=1"><failure`))
 		p.expectNoData(ctx)

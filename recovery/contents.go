@@ -14,6 +14,10 @@ type Contents struct {
 	Records         int64 `json:"records"` // number of lines in the History file
 	Keys            int64 `json:"keys"`    // number of lines in the Keyspace file
 	Leases          int64 `json:"leases"`  // number of lines in the Leases file
+	// FreeBytes is the size of the database's free pages, which a defragmentation removes.
+	FreeBytes int64 `json:"freeBytes,omitempty"`
+	// OldRevisionBytes estimates the space of overwritten and deleted keys, which a compaction at the restore point turns into free pages.
+	OldRevisionBytes int64 `json:"oldRevisionBytes,omitempty"`
 	// Kubernetes is nil unless the backup contains objects of a Kubernetes API server.
 	Kubernetes *Kubernetes `json:"kubernetes,omitempty"`
 }

@@ -119,6 +119,9 @@ func (r *run) verify(ctx context.Context, i int) error {
 	c.Name = r.name(*c)
 	c.SizeBytes = checked.Backup.SizeBytes
 	c.Keys = checked.Backup.Keys
+	if r.Backup != nil {
+		c.Reclaimable = &report.BenchReclaimable{FreeBytes: checked.Backup.FreeBytes, OldRevisionBytes: checked.Backup.OldRevisionBytes}
+	}
 	for _, warning := range checked.Backup.Warnings {
 		if r.Backup != nil && !slices.Contains(r.result.Warnings, warning) {
 			r.result.Warnings = append(r.result.Warnings, warning)

@@ -79,6 +79,8 @@ type BenchConfiguration struct {
 	Build      int    `json:"build"`     // index in Benchmark.Builds
 	SizeBytes  int64  `json:"sizeBytes"` // of the extracted database
 	Keys       int64  `json:"keys"`
+	// Reclaimable is nil for a generated backup, and in the benchmarks of release 0.8.0.
+	Reclaimable *BenchReclaimable `json:"reclaimable,omitempty"`
 	// Verification is the result of comparing the restored members with the backup; empty if it did not run.
 	Verification Result `json:"verification,omitempty"`
 	Samples      []RTO  `json:"samples"`
@@ -88,6 +90,12 @@ type BenchConfiguration struct {
 	Interval *Range[time.Duration] `json:"intervalNanoseconds,omitempty"`
 	// Phases holds the median of each phase up to the first write.
 	Phases []BenchPhase `json:"phases"`
+}
+
+// BenchReclaimable is the space in a backup that a defragmentation and a compaction would reclaim.
+type BenchReclaimable struct {
+	FreeBytes        int64 `json:"freeBytes"`
+	OldRevisionBytes int64 `json:"oldRevisionBytes"`
 }
 
 // Range is a confidence interval.

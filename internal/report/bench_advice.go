@@ -50,3 +50,61 @@ func (c BenchConfiguration) delayedPhase(sample RTO) string {
 	}
 	return ""
 }
+
+// A phase or a part of a backup is worth mentioning from notableShare. Reclaiming less than notableBytes saves no measurable time.
+const (
+	notableShare = 0.25
+	notableBytes = 4 << 20
+)
+
+// containerStartNote returns a note if starting containers is a large part of any configuration's time, and otherwise nothing.
+func (b Benchmark) containerStartNote() []string {
+	containers, found := map[string]string{"docker": "containers", "kube": "pods"}[b.Machine.Runtime]
+	startShare := func(c BenchConfiguration) float64 { return c.share(BenchPhase{Median: c.phase(PartStart)}) }
+	c := slices.MaxFunc(b.measured(), func(x, y BenchConfiguration) int { return cmp.Compare(startShare(x), startShare(y)) })
+	if !found || startShare(c) < notableShare {
+		return nil
+	}
+	text := fmt.Sprintf("starting the %s takes %.0f%% of the time", containers, 100*startShare(c))
+	if len(b.Configurations) > 1 {
+		text += " for " + b.describe(c, allAxes)
+	}
+	return []string{text + ". If your etcd does not run in containers, use --runtime process"}
+}
+
+// reclaimableAnswer returns the share of the user's backup that is free pages or old revisions, if it was measured.
+func (b Benchmark) reclaimableAnswer() (a answer, found bool) {
+	measured := b.measured()
+	if len(measured) == 0 || measured[0].Reclaimable == nil {
+		return a, false
+	}
+	c := measured[0]
+	lines := c.reclaimableLines()
+	return answer{Question: "Reclaimable space?", Short: c.percentOfSize(c.Reclaimable.total()), Text: lines[0], More: lines[1:]}, true
+}
+
+// reclaimableLines describes a configuration's reclaimable space and, if it is worth it, how to reclaim it.
+func (c BenchConfiguration) reclaimableLines() []string {
+	r := c.Reclaimable
+	lines := []string{fmt.Sprintf("%s free pages and %s old revisions", c.percentOfSize(r.FreeBytes), c.percentOfSize(r.OldRevisionBytes))}
+	if r.total() < notableBytes || float64(r.total()) < notableShare*float64(c.SizeBytes) {
+		return lines
+	}
+	commands := "`etcdctl compact REVISION` and `etcdctl defrag`"
+	remaining := c.SizeBytes - r.total()
+	if r.OldRevisionBytes < r.total()/10 { // too little to give up the history for
+		commands = "`etcdctl defrag`"
+		remaining = c.SizeBytes - r.FreeBytes
+	}
+	return append(lines,
+		fmt.Sprintf("for a faster restore, run %s before the backup, which would shrink it to about %s", commands, formatSize(remaining)),
+		fmt.Sprintf("checking and restoring the file now takes %s of %s",
+			formatSeconds(min(c.phase(PartFetch)+c.phase(PartCheck)+c.phase(PartRestore), c.Median)), formatSeconds(c.Median)))
+}
+
+func (r BenchReclaimable) total() int64 { return r.FreeBytes + r.OldRevisionBytes }
+
+// percentOfSize formats a part of the configuration's backup, rounded down.
+func (c BenchConfiguration) percentOfSize(bytes int64) string {
+	return fmt.Sprintf("%d%%", 100*bytes/max(c.SizeBytes, 1))
+}

@@ -19,7 +19,12 @@ func (b Benchmark) answers() []answer {
 		answers = append(answers, answer{Question: "Did it finish?", Short: "no", Text: b.Failure, Class: NoVerdict})
 	}
 	if b.HasSamples() {
-		answers = append(answers, b.timeAnswer())
+		took := b.timeAnswer()
+		took.More = append(took.More, b.containerStartNote()...)
+		answers = append(answers, took)
+	}
+	if reclaimable, found := b.reclaimableAnswer(); found {
+		answers = append(answers, reclaimable)
 	}
 	if len(b.Comparisons) > 0 {
 		answers = append(answers, b.slowdownAnswer())

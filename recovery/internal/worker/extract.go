@@ -38,6 +38,7 @@ type extractor struct {
 	census   objectCensus
 	leased   *ledger.Sorter[ledger.KeyValue] // the live keys that have a lease, sorted by lease and key
 	pages    pageSplitter
+	space    spaceMeter
 	hash     *kvHash
 }
 
@@ -85,6 +86,9 @@ func (x *extractor) run(tx *bolt.Tx) error {
 		return err
 	}
 	if err := x.writeKeyspaceAndPages(); err != nil {
+		return err
+	}
+	if err := x.space.finish(tx, &x.contents); err != nil {
 		return err
 	}
 	if x.task.State != "" {
@@ -147,7 +151,9 @@ func (x *extractor) writeKeyspace() error {
 	err := ledgerfile.Write(x.task.Keyspace, func(write func(ledger.KeyValue) error) error {
 		for cursor.OK {
 			v := cursor.Take()
-			if cursor.OK && cursor.Head.Key == v.Key { // the key has a later record
+			isLast := !cursor.OK || cursor.Head.Key != v.Key
+			x.space.add(v, isLast)
+			if !isLast {
 				continue
 			}
 			if err := x.writeLive(v, write); err != nil {
