@@ -90,6 +90,18 @@ var _ = Describe("a benchmark", Label("bench", "etcd", "command:bench"), func() 
 		Expect(again.Out.Contents()).To(MatchJSON(must(os.ReadFile(filepath.Join(p.out, "bench.json")))))
 	})
 
+	It("compares two backups in one run", func(ctx SpecContext) {
+		u := processUser()
+		other := u.put("other.db", must(os.ReadFile("../recovery/testdata/kamaji.db")))
+		p := u.run("bench", must(filepath.Abs(kubernetesBackup)), other, "--members", "1", "--count", "1")
+		p.expectExit(ctx, 0)
+		b := p.benchmark()
+		Expect(b.Configurations).To(HaveExactElements(
+			HaveField("Keys", BeEquivalentTo(547)), And(HaveField("Backup", "other.db"), HaveField("Keys", Not(BeEquivalentTo(547))))))
+		Expect(b.BackupComparisons).To(HaveLen(1))
+		u.call("report", p.out).expectExit(ctx, 0)
+	})
+
 	It("fails on a corrupt backup", func(ctx SpecContext) {
 		u := processUser()
 		good := must(os.ReadFile(kubernetesBackup))

@@ -42,8 +42,8 @@ func (c *benchCommand) validate(flags *pflag.FlagSet, args []string) (err error)
 			c.plan.Members = append(c.plan.Members, n)
 		}
 	}
-	if len(args) == 1 {
-		err = c.planBackup(flags, args[0])
+	if len(args) > 0 {
+		err = c.planBackups(flags, args)
 	} else {
 		err = c.planGenerated()
 	}
@@ -62,18 +62,23 @@ func (c *benchCommand) validate(flags *pflag.FlagSet, args []string) (err error)
 	return c.checkOutputs()
 }
 
-func (c *benchCommand) planBackup(flags *pflag.FlagSet, path string) error {
+func (c *benchCommand) planBackups(flags *pflag.FlagSet, paths []string) error {
 	if name := firstGiven(flags, "sizes", "value-size"); name != "" {
 		return usage(fmt.Errorf("--%s describes generated backups, so it cannot be used with a backup. Remove one of them", name))
 	}
-	if path != "-" {
-		if err := requireBackupExists(path); err != nil {
-			return err
+	for i, path := range paths {
+		if slices.Contains(paths[:i], path) {
+			return usage(fmt.Errorf("the backup %s is specified twice. Specify each backup once", path))
 		}
-	} else if term.IsTerminal(int(os.Stdin.Fd())) {
-		return usage(errors.New("cannot read a backup from a terminal. Pipe a backup into `etcd-drill bench -`, or specify a file"))
+		if path != "-" {
+			if err := requireBackupExists(path); err != nil {
+				return err
+			}
+		} else if term.IsTerminal(int(os.Stdin.Fd())) {
+			return usage(errors.New("cannot read a backup from a terminal. Pipe a backup into `etcd-drill bench -`, or specify a file"))
+		}
+		c.plan.Backups = append(c.plan.Backups, benchmark.Backup{Path: path, MaxBytes: int64(c.maxUnpacked)})
 	}
-	c.plan.Backup = &benchmark.Backup{Path: path, MaxBytes: int64(c.maxUnpacked)}
 	if !flags.Changed("members") {
 		c.plan.Members = []int{0}
 	}
@@ -187,7 +192,7 @@ func (c *benchCommand) checkOutputs() error {
 	if c.plot == "" {
 		return nil
 	}
-	if c.plan.Backup != nil && isSameFile(c.plot, c.plan.Backup.Path) {
+	if slices.ContainsFunc(c.plan.Backups, func(backup benchmark.Backup) bool { return isSameFile(c.plot, backup.Path) }) {
 		return usage(fmt.Errorf("--plot %s would overwrite the backup. Specify a different file", c.plot))
 	}
 	if err := checkWritable(c.plot); err != nil {

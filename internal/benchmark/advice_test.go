@@ -30,7 +30,8 @@ func TestAdviceOnReclaimableSpace(t *testing.T) {
 			b.Configurations[i].Reclaimable = &report.BenchReclaimable{FreeBytes: test.free, OldRevisionBytes: test.old}
 		}
 		text := summary(t, b)
-		if strings.Count(text, test.shares) != 1 || !strings.Contains(text, test.advice) || strings.Contains(text, "etcdctl") != (test.advice != "") {
+		hasAdvice := strings.Contains(text, "etcdctl")
+		if strings.Count(text, test.shares) != 1 || !strings.Contains(text, test.advice) || hasAdvice != (test.advice != "") {
 			t.Errorf("want %q once and the advice %q, got:\n%s", test.shares, test.advice, text)
 		}
 	}

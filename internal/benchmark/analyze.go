@@ -15,6 +15,7 @@ func Analyze(b report.Benchmark) report.Benchmark {
 		summarize(&b.Configurations[i])
 	}
 	b.Comparisons = compareBuilds(b)
+	b.BackupComparisons = compareBackups(b)
 	b.Estimates = estimates(b)
 	return b
 }
@@ -51,22 +52,42 @@ func compareBuilds(b report.Benchmark) (comparisons []report.BenchComparison) {
 		if candidate.Build == 0 || len(base.Samples) == 0 || len(candidate.Samples) == 0 {
 			continue
 		}
-		ratio := benchstats.Ratio(totals(base), totals(candidate), confidence)
-		c := report.BenchComparison{
-			Base:       i - candidate.Build,
-			Candidate:  i,
-			Slowdown:   ratio.Center - 1,
-			Confidence: confidence,
-			Phase:      mostIncreasedPhase(base, candidate),
-		}
-		if ratio.Bounded {
-			c.Interval = &report.Range[float64]{Low: ratio.Low - 1, High: ratio.High - 1}
-		}
+		c := compare(b, i-candidate.Build, i, confidence)
 		c.Result = decide(b, c.Interval)
 		c.OutOfTime = c.Result == report.NoVerdict && b.Looks > 1 && timeSpent(b.Configurations[c.Base:][:len(b.Builds)]) >= patience
 		comparisons = append(comparisons, c)
 	}
 	return comparisons
+}
+
+// compareBackups compares each of the user's backups with the first. Every backup has the same number of configurations, in the same order.
+func compareBackups(b report.Benchmark) (comparisons []report.BenchComparison) {
+	perBackup := slices.IndexFunc(b.Configurations, func(c report.BenchConfiguration) bool { return c.Backup != b.Configurations[0].Backup })
+	if perBackup < 0 {
+		return nil
+	}
+	for i := perBackup; i < len(b.Configurations); i++ {
+		if base := i % perBackup; len(b.Configurations[base].Samples) > 0 && len(b.Configurations[i].Samples) > 0 {
+			comparisons = append(comparisons, compare(b, base, i, benchstats.Confidence))
+		}
+	}
+	return comparisons
+}
+
+// compare compares the configurations with the given indexes, without applying a limit. Both must have samples.
+func compare(b report.Benchmark, base, candidate int, confidence float64) report.BenchComparison {
+	ratio := benchstats.Ratio(totals(b.Configurations[base]), totals(b.Configurations[candidate]), confidence)
+	c := report.BenchComparison{
+		Base:       base,
+		Candidate:  candidate,
+		Slowdown:   ratio.Center - 1,
+		Confidence: confidence,
+		Phase:      mostIncreasedPhase(b.Configurations[base], b.Configurations[candidate]),
+	}
+	if ratio.Bounded {
+		c.Interval = &report.Range[float64]{Low: ratio.Low - 1, High: ratio.High - 1}
+	}
+	return c
 }
 
 // timeSpent returns the sum of the configurations' samples.

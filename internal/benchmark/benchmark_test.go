@@ -67,12 +67,13 @@ func replay(t *testing.T, p Plan, next func(report.BenchConfiguration) report.RT
 	r.result.Machine = report.BenchMachine{
 		OS: "linux", Arch: "amd64", CPU: "Z80", CPUs: 2, MemoryBytes: 16 << 30, AvailableBytes: 12 << 30, Runtime: "process", Dir: "data",
 	}
+	r.result.Backups = newRun(p).result.Backups
 	r.result.Configurations, r.sizes = p.configurations()
 	for i := range r.result.Configurations {
 		c := &r.result.Configurations[i]
 		c.Verification = report.Passed
 		c.SizeBytes = r.sizes[i]
-		c.Keys = c.SizeBytes / int64(c.ValueBytes)
+		c.Keys = c.SizeBytes / int64(max(c.ValueBytes, 1))
 	}
 	err := r.sample(func(_ int, order []int) error {
 		for _, i := range order {
@@ -264,7 +265,7 @@ func TestNamesAndConfigurationLines(t *testing.T) {
 		{Plan{ValueSizes: []int64{128}, Builds: one}, "size=16MiB/members=3", released + "value-size: 128B\n"},
 		{Plan{ValueSizes: []int64{1024, 128}, Builds: one}, "size=16MiB/value=1KiB/members=3", released},
 		{comparing(1, "3.6.1", "3.7.5"), "size=16MiB/members=3/etcd=3.6.1", released},
-		{Plan{Backup: &Backup{Path: "/var/my backup\n.db"}, Builds: one}, "backup=my-backup-.db/members=3", released},
+		{Plan{Backups: []Backup{{Path: "/var/my backup\n.db"}}, Builds: one}, "backup=my-backup-.db/members=3", released},
 	} {
 		test.plan.Sizes = []int64{16 << 20}
 		test.plan.Members = []int{3}

@@ -22,7 +22,7 @@ func estimates(b report.Benchmark) (all []report.BenchEstimate) {
 	series := map[settings][]report.BenchConfiguration{}
 	settingsOf := func(c report.BenchConfiguration) settings { return settings{c.ValueBytes, c.Members, c.Build} }
 	for _, c := range b.Configurations {
-		if len(c.Samples) > 0 {
+		if len(c.Samples) > 0 && c.Backup == "" { // the user's backups differ in more than their size
 			series[settingsOf(c)] = append(series[settingsOf(c)], c)
 		}
 	}

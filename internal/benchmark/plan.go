@@ -6,8 +6,8 @@ import (
 	"cmp"
 	"fmt"
 	"io"
-	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 	"unicode"
@@ -24,10 +24,10 @@ const DefaultValueBytes = 1024
 
 // Plan describes a benchmark. Every combination of its backups, cluster sizes and builds is measured.
 type Plan struct {
-	// Sizes and ValueSizes describe the backups to generate, in bytes. They are ignored if Backup is set.
+	// Sizes and ValueSizes describe the backups to generate, in bytes. They are ignored if there are Backups.
 	Sizes      []int64
 	ValueSizes []int64
-	Backup     *Backup
+	Backups    []Backup
 	// Members lists the cluster sizes. For the user's backup, 0 means the size of the original cluster.
 	Members []int
 	Builds  []report.BenchBuild
@@ -44,16 +44,6 @@ type Plan struct {
 	Progress func(text string)
 	// Out receives the samples in the Go benchmark format as they are taken.
 	Out io.Writer
-}
-
-// Backup is the user's own backup.
-type Backup struct {
-	// Path is a file or a directory or, if Stream is set, only a name.
-	Path string
-	// Stream holds a backup that was read from a pipe.
-	Stream io.ReadSeeker
-	// MaxBytes limits the extracted size.
-	MaxBytes int64
 }
 
 // patience is how long the builds of one configuration may have been measured before no further batch of samples is started.
@@ -84,8 +74,8 @@ func NamePart(text string) string {
 // name returns the name of a configuration. Only the settings for which there is a list are added to the released form of the name.
 func (p Plan) name(c report.BenchConfiguration) string {
 	name := "size=" + c.Size
-	if p.Backup != nil {
-		name = "backup=" + NamePart(filepath.Base(p.Backup.Path))
+	if len(p.Backups) > 0 {
+		name = "backup=" + c.Backup
 	} else if len(p.ValueSizes) > 1 {
 		name += "/value=" + FormatSize(int64(c.ValueBytes))
 	}
@@ -116,8 +106,10 @@ func (p Plan) configurations() (all []report.BenchConfiguration, sizes []int64) 
 			}
 		}
 	}
-	if p.Backup != nil {
-		add(report.BenchConfiguration{}, 0)
+	if len(p.Backups) > 0 {
+		for _, name := range p.backupNames() {
+			add(report.BenchConfiguration{Backup: name}, 0)
+		}
 		return all, sizes
 	}
 	for _, size := range p.Sizes {
@@ -131,7 +123,7 @@ func (p Plan) configurations() (all []report.BenchConfiguration, sizes []int64) 
 // header returns the configuration lines of the Go benchmark format.
 func (p Plan) header(m report.BenchMachine) string {
 	header := fmt.Sprintf("goos: %s\ngoarch: %s\ncpu: %s\n", m.OS, m.Arch, m.CPU)
-	if p.Backup == nil && len(p.ValueSizes) == 1 && p.ValueSizes[0] != DefaultValueBytes {
+	if len(p.Backups) == 0 && len(p.ValueSizes) == 1 && p.ValueSizes[0] != DefaultValueBytes {
 		header += "value-size: " + FormatSize(p.ValueSizes[0]) + "\n"
 	}
 	return header
@@ -147,21 +139,22 @@ func sampleLine(name string, rto report.RTO) string {
 	return line.String() + "\n"
 }
 
-// spec returns the request to restore a configuration. generated is the path of its backup, unless the plan has the user's backup.
+// spec returns the request to restore a configuration. generated is the path of its backup, unless the plan has the user's backups.
 func (p Plan) spec(c report.BenchConfiguration, generated string) (drill.Spec, error) {
 	etcd := p.Builds[c.Build].Etcd
 	spec := drill.Spec{Members: cmp.Or(c.Members, drill.DefaultSpec().Members), Etcd: etcd, RestoreEtcd: etcd}
-	if p.Backup == nil {
+	if len(p.Backups) == 0 {
 		spec.UserBackup = &drill.UserBackup{File: generated, AnyVersion: true}
 		return spec, nil
 	}
+	backup := p.Backups[slices.Index(p.backupNames(), c.Backup)]
 	spec.TLS = true // the backup contains secrets, which other users of this machine must not read through the members
-	spec.UserBackup = &drill.UserBackup{File: p.Backup.Path, MaxBytes: p.Backup.MaxBytes, OriginalSize: c.Members == 0}
-	if p.Backup.Stream == nil {
+	spec.UserBackup = &drill.UserBackup{File: backup.Path, MaxBytes: backup.MaxBytes, OriginalSize: c.Members == 0}
+	if backup.Stream == nil {
 		return spec, nil
 	}
-	spec.UserBackup.Input = io.NopCloser(p.Backup.Stream) // a restore closes its input
-	_, err := p.Backup.Stream.Seek(0, io.SeekStart)
+	spec.UserBackup.Input = io.NopCloser(backup.Stream) // a restore closes its input
+	_, err := backup.Stream.Seek(0, io.SeekStart)
 	return spec, err
 }
 

@@ -25,12 +25,12 @@ type run struct {
 	sizes  []int64   // the requested size of each configuration's generated backup
 	files  []string  // the path of that backup
 	busy   []float64 // the CPU usage of other processes before each round
-	// checked describes the user's backup as it was first checked.
-	checked string
+	// checked describes each of the user's backups, by name, as it was first checked.
+	checked map[string]string
 }
 
 func newRun(plan Plan) *run {
-	r := &run{Plan: plan}
+	r := &run{Plan: plan, checked: map[string]string{}}
 	r.result = report.Benchmark{
 		SchemaVersion: report.SchemaVersion,
 		Execution:     artifacts.NewExecution(time.Now()),
@@ -38,8 +38,9 @@ func newRun(plan Plan) *run {
 		Limits:        plan.Limits,
 		Looks:         len(plan.looks()),
 	}
-	if plan.Backup != nil {
-		r.result.Backup = plan.Backup.Path
+	for _, backup := range plan.Backups {
+		r.result.Backup = cmp.Or(r.result.Backup, backup.Path)
+		r.result.Backups = append(r.result.Backups, backup.Path)
 	}
 	r.result.Configurations, r.sizes = plan.configurations()
 	return r
@@ -75,7 +76,7 @@ func (r *run) prepare(ctx context.Context) (err error) {
 	configurations := r.result.Configurations
 	r.files = make([]string, len(configurations))
 	for i, c := range configurations {
-		if r.Backup != nil {
+		if len(r.Backups) > 0 {
 			break
 		}
 		r.Progress("generating a backup of " + c.Size)
@@ -100,7 +101,7 @@ func (r *run) verify(ctx context.Context, i int) error {
 		return err
 	}
 	s.UserBackup = spec.ForBenchmark(*s.UserBackup)
-	unchanged := r.watchBackup(&opts)
+	unchanged := r.watchBackup(c.Backup, &opts)
 	checked, err := drill.Rehearse(ctx, s, opts)
 	if checked.SchemaVersion == 0 { // the check did not start, so the directory is not its own
 		return err
@@ -110,7 +111,8 @@ func (r *run) verify(ctx context.Context, i int) error {
 	}
 	c.Verification = checked.Result()
 	r.result.Machine.Engine = cmp.Or(checked.Runtime.Engine, r.result.Machine.Engine)
-	r.result.Builds[c.Build].Version = cmp.Or(checked.Runtime.RestoreVersion, checked.Runtime.EtcdVersion)
+	version := cmp.Or(checked.Runtime.RestoreVersion, checked.Runtime.EtcdVersion)
+	r.result.Builds[c.Build].Version = cmp.Or(r.result.Builds[c.Build].Version, version)
 	if err != nil || c.Verification != report.Passed {
 		r.result.Evidence = opts.Folder
 		return cmp.Or(err, errors.New(report.WhyNotPassed(checked)))
@@ -119,13 +121,8 @@ func (r *run) verify(ctx context.Context, i int) error {
 	c.Name = r.name(*c)
 	c.SizeBytes = checked.Backup.SizeBytes
 	c.Keys = checked.Backup.Keys
-	if r.Backup != nil {
-		c.Reclaimable = &report.BenchReclaimable{FreeBytes: checked.Backup.FreeBytes, OldRevisionBytes: checked.Backup.OldRevisionBytes}
-	}
-	for _, warning := range checked.Backup.Warnings {
-		if r.Backup != nil && !slices.Contains(r.result.Warnings, warning) {
-			r.result.Warnings = append(r.result.Warnings, warning)
-		}
+	if len(r.Backups) > 0 {
+		r.describeBackup(c, checked.Backup, version)
 	}
 	return errors.Join(unchanged(), os.RemoveAll(opts.Folder))
 }
@@ -144,9 +141,12 @@ func (r *run) sample(measure func(round int, configurations []int) error) error 
 	for _, look := range r.looks() {
 		for ; round <= look && len(groups) > 0; round++ {
 			var order []int
-			for _, group := range groups {
-				first := (round - 1) % len(group) // no build always runs first
-				order = slices.Concat(order, group[first:], group[:first])
+			turns := groups
+			if len(r.Backups) > 1 {
+				turns = rotated(groups, round-1) // no backup always runs first
+			}
+			for _, group := range turns {
+				order = append(order, rotated(group, round-1)...) // no build always runs first
 			}
 			if err := measure(round, order); err != nil {
 				return err
@@ -159,6 +159,12 @@ func (r *run) sample(measure func(round int, configurations []int) error) error 
 		groups = slices.DeleteFunc(groups, func(group []int) bool { return !needsSamples(soFar, group) })
 	}
 	return nil
+}
+
+// rotated returns a copy of items, rotated left by n places. There must be at least one item.
+func rotated[T any](items []T, n int) []T {
+	first := n % len(items)
+	return slices.Concat(items[first:], items[:first])
 }
 
 // needsSamples reports whether a comparison of the given configurations is undecided and has time left.
@@ -196,7 +202,7 @@ func (r *run) measure(ctx context.Context, i int) (report.RTO, error) {
 	if err != nil {
 		return report.RTO{}, err
 	}
-	unchanged := r.watchBackup(&opts)
+	unchanged := r.watchBackup(r.result.Configurations[i].Backup, &opts)
 	rto, err := drill.TimeRestore(ctx, s, opts)
 	return rto, cmp.Or(unchanged(), err)
 }
@@ -213,22 +219,4 @@ func (r *run) request(i int) (drill.Spec, drill.Options, error) {
 	opts.ReadyWithin = 90*time.Second + gibibytes*30*time.Second // a larger database takes longer to open
 	s, err := r.spec(c, r.files[i])
 	return s, opts, err
-}
-
-// watchBackup returns a function that reports, after the restore with these options, whether the user's backup still has the restore point
-// that was verified. A backup job may have replaced the file, or added a newer one to the directory.
-func (r *run) watchBackup(opts *drill.Options) (unchanged func() error) {
-	var checked string
-	opts.Notify = func(e drill.Event) {
-		if e.Name == drill.EventChecked && r.Backup != nil {
-			checked = e.Text
-		}
-	}
-	return func() error {
-		r.checked = cmp.Or(r.checked, checked)
-		if checked != "" && checked != r.checked {
-			return errors.New("the backup changed during the benchmark. Specify a file that is not replaced")
-		}
-		return nil
-	}
 }

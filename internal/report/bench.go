@@ -17,8 +17,10 @@ type Benchmark struct {
 	Folder        string            `json:"folder"`
 	Elapsed       time.Duration     `json:"elapsedNanoseconds"`
 	Machine       BenchMachine      `json:"machine"`
-	// Backup is the user's backup as it was specified; empty if the backups were generated.
-	Backup string `json:"backup,omitempty"`
+	// Backups lists the user's backups as they were specified; empty if the backups were generated. Backup is the first of them, and the
+	// only one of these fields that release 0.8.0 has.
+	Backup  string   `json:"backup,omitempty"`
+	Backups []string `json:"backups,omitempty"`
 	// Builds lists the etcd builds. The others are compared with the first.
 	Builds []BenchBuild `json:"builds"`
 	Limits BenchLimits  `json:"limits"`
@@ -27,6 +29,8 @@ type Benchmark struct {
 	Configurations []BenchConfiguration `json:"configurations"`
 	Comparisons    []BenchComparison    `json:"comparisons"`
 	Estimates      []BenchEstimate      `json:"estimates"`
+	// BackupComparisons compare each of the user's backups with the first. No limit applies to them.
+	BackupComparisons []BenchComparison `json:"backupComparisons,omitempty"`
 	// Failure is the reason why the run stopped early or is incomplete, if so. Evidence is the directory of a verification that did not pass.
 	Failure  string `json:"failure,omitempty"`
 	Evidence string `json:"evidence,omitempty"`
@@ -73,6 +77,7 @@ type BenchLimits struct {
 type BenchConfiguration struct {
 	// Name is the name in the Go benchmark format, without "BenchmarkRestore/".
 	Name       string `json:"name"`
+	Backup     string `json:"backup,omitempty"`     // the unique name of the user's backup; empty in release 0.8.0
 	Size       string `json:"size,omitempty"`       // the requested size of a generated backup, for example "16MiB"
 	ValueBytes int    `json:"valueBytes,omitempty"` // 0 for the user's backup
 	Members    int    `json:"members"`
@@ -110,7 +115,7 @@ type BenchPhase struct {
 	Median time.Duration `json:"medianNanoseconds"`
 }
 
-// BenchComparison compares a configuration with the one that differs only in using the first build.
+// BenchComparison compares a configuration with the one that differs only in using the first build, or the first backup.
 type BenchComparison struct {
 	// Base and Candidate are indexes in Benchmark.Configurations.
 	Base      int `json:"base"`

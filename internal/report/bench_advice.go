@@ -72,21 +72,54 @@ func (b Benchmark) containerStartNote() []string {
 	return []string{text + ". If your etcd does not run in containers, use --runtime process"}
 }
 
-// reclaimableAnswer returns the share of the user's backup that is free pages or old revisions, if it was measured.
+// backupsAnswer compares each of the user's backups with the first.
+func (b Benchmark) backupsAnswer() answer {
+	directions := slices.Compact(mapSlice(b.BackupComparisons, BenchComparison.direction))
+	a := answer{Question: "Other backups?", Short: directions[0]}
+	if len(directions) > 1 {
+		a.Short = "mixed"
+	}
+	lines := mapSlice(b.BackupComparisons, func(c BenchComparison) string {
+		base := b.Configurations[c.Base]
+		candidate := b.Configurations[c.Candidate]
+		text := fmt.Sprintf("%s against %s: %s (%s)", candidate.Backup, base.Backup, formatChange(c.Slowdown), c.intervalText())
+		if shared := b.settings(candidate, b.varying()&^backupAxis); shared != "" {
+			text += " for " + shared
+		}
+		if base.Members != candidate.Members { // each backup has its original cluster size
+			text += fmt.Sprintf(", but %s has %s. Use --members to compare equal clusters", base.Backup, b.setting(base, membersAxis))
+		}
+		return text
+	})
+	a.Text = lines[0]
+	a.More = lines[1:]
+	return a
+}
+
+// reclaimableAnswer returns the share of each of the user's backups that is free pages or old revisions, if it was measured.
 func (b Benchmark) reclaimableAnswer() (a answer, found bool) {
-	measured := b.measured()
-	if len(measured) == 0 || measured[0].Reclaimable == nil {
+	backups := slices.DeleteFunc(b.measured(), func(c BenchConfiguration) bool { return c.Reclaimable == nil })
+	backups = slices.CompactFunc(backups, func(x, y BenchConfiguration) bool { return x.Backup == y.Backup })
+	if len(backups) == 0 {
 		return a, false
 	}
-	c := measured[0]
-	lines := c.reclaimableLines()
-	return answer{Question: "Reclaimable space?", Short: c.percentOfSize(c.Reclaimable.total()), Text: lines[0], More: lines[1:]}, true
+	var lines []string
+	var most int64
+	for _, c := range backups {
+		described := c.reclaimableLines()
+		if len(b.Backups) > 1 {
+			described[0] = c.Backup + ": " + described[0]
+		}
+		lines = append(lines, described...)
+		most = max(most, c.percentOfSize(c.Reclaimable.total()))
+	}
+	return answer{Question: "Reclaimable space?", Short: fmt.Sprintf("%d%%", most), Text: lines[0], More: lines[1:]}, true
 }
 
 // reclaimableLines describes a configuration's reclaimable space and, if it is worth it, how to reclaim it.
 func (c BenchConfiguration) reclaimableLines() []string {
 	r := c.Reclaimable
-	lines := []string{fmt.Sprintf("%s free pages and %s old revisions", c.percentOfSize(r.FreeBytes), c.percentOfSize(r.OldRevisionBytes))}
+	lines := []string{fmt.Sprintf("%d%% free pages and %d%% old revisions", c.percentOfSize(r.FreeBytes), c.percentOfSize(r.OldRevisionBytes))}
 	if r.total() < notableBytes || float64(r.total()) < notableShare*float64(c.SizeBytes) {
 		return lines
 	}
@@ -104,7 +137,7 @@ func (c BenchConfiguration) reclaimableLines() []string {
 
 func (r BenchReclaimable) total() int64 { return r.FreeBytes + r.OldRevisionBytes }
 
-// percentOfSize formats a part of the configuration's backup, rounded down.
-func (c BenchConfiguration) percentOfSize(bytes int64) string {
-	return fmt.Sprintf("%d%%", 100*bytes/max(c.SizeBytes, 1))
+// percentOfSize returns a part of the configuration's backup as a percentage, rounded down.
+func (c BenchConfiguration) percentOfSize(bytes int64) int64 {
+	return 100 * bytes / max(c.SizeBytes, 1)
 }

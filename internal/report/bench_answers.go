@@ -26,6 +26,9 @@ func (b Benchmark) answers() []answer {
 	if reclaimable, found := b.reclaimableAnswer(); found {
 		answers = append(answers, reclaimable)
 	}
+	if len(b.BackupComparisons) > 0 {
+		answers = append(answers, b.backupsAnswer())
+	}
 	if len(b.Comparisons) > 0 {
 		answers = append(answers, b.slowdownAnswer())
 	}
@@ -276,16 +279,19 @@ func (c BenchConfiguration) longestPhase() string {
 type axes uint
 
 const (
-	sizeAxis axes = 1 << iota
+	backupAxis axes = 1 << iota
+	sizeAxis
 	valueAxis
 	membersAxis
 	buildAxis
-	allAxes = sizeAxis | valueAxis | membersAxis | buildAxis
+	allAxes = backupAxis | sizeAxis | valueAxis | membersAxis | buildAxis
 )
 
 // setting describes a configuration's value on one axis. It returns "" if the axis does not apply.
 func (b Benchmark) setting(c BenchConfiguration, axis axes) string {
 	switch axis {
+	case backupAxis:
+		return c.Backup
 	case sizeAxis:
 		return c.Size
 	case valueAxis:
@@ -298,7 +304,7 @@ func (b Benchmark) setting(c BenchConfiguration, axis axes) string {
 
 // varying returns the axes on which the configurations differ.
 func (b Benchmark) varying() (set axes) {
-	for axis := sizeAxis; axis <= buildAxis; axis <<= 1 {
+	for axis := backupAxis; axis <= buildAxis; axis <<= 1 {
 		differs := func(c BenchConfiguration) bool { return b.setting(c, axis) != b.setting(b.Configurations[0], axis) }
 		if slices.ContainsFunc(b.Configurations, differs) {
 			set |= axis
@@ -314,7 +320,7 @@ func (b Benchmark) describe(c BenchConfiguration, set axes) string {
 
 func (b Benchmark) settings(c BenchConfiguration, set axes) string {
 	var texts []string
-	for axis := sizeAxis; axis <= buildAxis; axis <<= 1 {
+	for axis := backupAxis; axis <= buildAxis; axis <<= 1 {
 		if text := b.setting(c, axis); set&axis != 0 && text != "" {
 			texts = append(texts, text)
 		}
@@ -325,15 +331,18 @@ func (b Benchmark) settings(c BenchConfiguration, set axes) string {
 // title describes the benchmark by the settings that all configurations share.
 func (b Benchmark) title() string {
 	title := "restore benchmark"
-	if b.Backup == "-" {
+	switch {
+	case len(b.Backups) > 1:
+		title += fmt.Sprintf(" of %d backups", len(b.Backups))
+	case b.Backup == "-":
 		title += " of standard input"
-	} else if b.Backup != "" {
+	case b.Backup != "":
 		title += " of " + b.Backup
 	}
 	if len(b.Configurations) == 0 {
 		return title
 	}
-	if shared := b.settings(b.Configurations[0], allAxes&^b.varying()); shared != "" {
+	if shared := b.settings(b.Configurations[0], allAxes&^backupAxis&^b.varying()); shared != "" {
 		title += ", " + shared
 	}
 	return title
