@@ -90,7 +90,7 @@ func (r *runbookRunner) run(ctx context.Context) error {
 		return err
 	}
 	r.first = outcome.FirstWrite
-	statuses := readiness.WaitJoined(ctx, expected, string(outcome.Canary.Key), d.opts.ReadyWithin)
+	statuses := r.awaitMembers(ctx, expected)
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
@@ -104,6 +104,16 @@ func (r *runbookRunner) run(ctx context.Context) error {
 	warnings, err := r.warnings(ctx, outcome)
 	r.result.Warnings = append(r.result.Warnings, warnings...)
 	return err
+}
+
+// awaitMembers waits for the members to apply the first write, and returns their statuses. A runbook that has exited with an error has
+// failed whatever its members do, so they then get only a few seconds.
+func (r *runbookRunner) awaitMembers(ctx context.Context, expected *harness.Cluster) []verify.MemberStatus {
+	key := string(r.first.Canary.Key)
+	if r.result.ExitCode != 0 {
+		return readiness.WaitJoinedBriefly(ctx, expected, key)
+	}
+	return readiness.WaitJoined(ctx, expected, key, r.drill.opts.ReadyWithin)
 }
 
 // outputWarnings returns the warnings about the output of the runbook and the backup command.

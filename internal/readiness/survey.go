@@ -25,6 +25,9 @@ const (
 	finalSurvey = 15 * time.Second
 )
 
+// briefWait is how long a member may take to join after a failed recovery.
+const briefWait = 4 * time.Second
+
 // faultRefused is the MemberStatus.Fault of a member that is not running.
 const faultRefused = "connection refused"
 
@@ -102,7 +105,19 @@ func readStatus(ctx context.Context, m *harness.Member, key string, result *veri
 
 // WaitJoined waits until all members have the key and form one cluster, and returns their latest statuses. It returns before the timeout
 // if the members have settled into separate clusters.
-func WaitJoined(ctx context.Context, cluster *harness.Cluster, key string, timeout time.Duration) (statuses []verify.MemberStatus) {
+func WaitJoined(ctx context.Context, cluster *harness.Cluster, key string, timeout time.Duration) []verify.MemberStatus {
+	return waitJoined(ctx, cluster, key, timeout, finalSurvey)
+}
+
+// WaitJoinedBriefly is like WaitJoined, for a recovery that is known to have failed. It waits only for members that are about to join, and
+// returns within 8 seconds.
+func WaitJoinedBriefly(ctx context.Context, cluster *harness.Cluster, key string) []verify.MemberStatus {
+	return waitJoined(ctx, cluster, key, briefWait, quickSurvey)
+}
+
+// waitJoined implements WaitJoined. After the timeout, it surveys the members once more, with lastLimit for each port.
+func waitJoined(ctx context.Context, cluster *harness.Cluster, key string, timeout, lastLimit time.Duration) []verify.MemberStatus {
+	var statuses []verify.MemberStatus
 	lastPending := time.Now() // the last time at which a member could still join
 	condition := await.Condition{Name: "the members to form one cluster", Interval: 500 * time.Millisecond, Timeout: timeout}
 	err := await.Until(ctx, condition, func(ctx context.Context) error {
@@ -125,7 +140,7 @@ func WaitJoined(ctx context.Context, cluster *harness.Cluster, key string, timeo
 		return nil
 	})
 	if err != nil && ctx.Err() == nil { // the statuses show what is wrong, so a member that is merely slow must get enough time
-		if latest := survey(ctx, cluster, key, finalSurvey); await.Err(ctx) == nil {
+		if latest := survey(ctx, cluster, key, lastLimit); await.Err(ctx) == nil {
 			return latest
 		}
 	}
