@@ -55,8 +55,42 @@ func (p Page) record() []fact {
 		{Label: "host", Value: r.Execution.Host},
 		{Label: "user", Value: r.Execution.User},
 		{Label: "etcd-drill version", Value: r.ToolVersion},
-	}, r.versionFacts(), r.digestFacts())
+	}, r.versionFacts(), r.scopeFacts(), r.digestFacts(),
+		scriptFacts("runbook", r.Scripts.Runbook), scriptFacts("backup command", r.Scripts.BackupCommand))
 	return slices.DeleteFunc(facts, func(f fact) bool { return f.Value == "" })
+}
+
+// scopeFacts says what kind of cluster was tested, and against which targets.
+func (r Report) scopeFacts() (facts []fact) {
+	if r.usedTestCluster() {
+		facts = append(facts, fact{Label: "cluster", Value: "temporary test cluster"})
+	}
+	targets := strings.Join(mapSlice(r.Targets, func(t Target) string { return targetLabel(t.Name) + " " + t.wantedText() }), ", ")
+	knowsTargets := !r.Rebuilt && len(r.Phases) > 0 // a run that did not start or stored no report does not record them
+	if targets == "" && knowsTargets {
+		targets = "none set"
+	}
+	return append(facts, fact{Label: "targets", Value: targets})
+}
+
+// usedTestCluster reports whether the drill ran a cluster of its own, as opposed to none or the user's.
+func (r Report) usedTestCluster() bool {
+	if kind := r.Kind(); kind == KindObserve || kind == KindRestored || r.Rebuilt {
+		return false
+	}
+	_, started := r.phase(PhaseStart)
+	return started || r.Identity.NewCluster != 0 || r.Runbook != nil || r.Interrupted != nil
+}
+
+// scriptFacts returns the digests of a command's files.
+func scriptFacts(command string, files []ScriptFile) []fact {
+	return mapSlice(files, func(file ScriptFile) fact {
+		return fact{
+			Label:    command + " SHA-256 (" + filepath.Base(file.Path) + ")",
+			Value:    cmp.Or(file.SHA256, "unknown (the file could not be read)"),
+			IsDigest: file.SHA256 != "",
+		}
+	})
 }
 
 func (r Report) versionFacts() []fact {

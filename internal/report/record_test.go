@@ -30,9 +30,27 @@ func TestRecordShowsWhatTheRunStored(t *testing.T) {
 				date, "host=backup-01", "user=alice", "etcd version=none (no etcd was tested)", "backup SHA-256=none (no backup was read)",
 			},
 		},
+		"runbook": {
+			Page{Report: Report{
+				Phases:  []Phase{{Name: PhaseStart, StartedAt: at}},
+				Scripts: Scripts{Runbook: []ScriptFile{{Path: "/a/restore.sh", SHA256: "cc"}}, BackupCommand: []ScriptFile{{Path: "/a/save"}}},
+			}.Hold(Goals{RTO: new(time.Minute), MaxLost: new(int64(0))})},
+			[]string{
+				date, "cluster=temporary test cluster", "targets=RTO 1m, max-lost 0", "runbook SHA-256 (restore.sh)=cc",
+				"backup command SHA-256 (save)=unknown (the file could not be read)",
+			},
+		},
+		"observe": {
+			Page{Report: Report{StoredKind: KindObserve, Phases: []Phase{{Name: PhaseStart, StartedAt: at}}}},
+			[]string{date, "targets=none set"},
+		},
+		"check --restored": {
+			Page{Report: Report{StoredKind: KindRestored, Phases: []Phase{{StartedAt: at}}, Identity: Identity{NewCluster: 1}}},
+			[]string{date, "targets=none set"},
+		},
 		"earlier release, rehearsal": {
 			Page{Report: Report{Phases: []Phase{{StartedAt: at}}, Plan: &Plan{SourceSHA256: "aa"}}},
-			[]string{date, "backup SHA-256=aa"},
+			[]string{date, "targets=none set", "backup SHA-256=aa"},
 		},
 		"earlier release, corrupt backup": {
 			Page{Report: Report{Backup: &Backup{SHA256: "aa", Packing: []string{"gz"}}}, Events: []LogLine{{At: at}}},

@@ -1,0 +1,90 @@
+package userscript
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/etcd-drill/etcd-drill/internal/report"
+)
+
+// Digests returns the SHA-256 digests of the files that make up a resolved command line: its scripts and playbooks, followed by the
+// scripts that those refer to by path. A command without any is identified by its executable.
+//
+// Other files are left out, because they may be large backups, or secrets that are short enough to be guessed from a digest.
+func Digests(argv []string) (digests []report.ScriptFile) {
+	files := commandFiles(argv)
+	for i := 0; i < len(files) && i < maxScripts; i++ { // the loop adds files
+		digests = append(digests, report.ScriptFile{Path: files[i], SHA256: digestOf(files[i])})
+		for _, path := range scanFile(files[i], ownMembers{}).scripts {
+			if !slices.Contains(files, path) {
+				files = append(files, path)
+			}
+		}
+	}
+	return digests
+}
+
+// commandFiles returns the absolute paths of the scripts in a command line or, if there are none, that of its executable.
+func commandFiles(argv []string) (files []string) {
+	if len(argv) > 0 && argv[0] == "/usr/bin/env" { // it only sets variables
+		command := slices.IndexFunc(argv[1:], func(word string) bool { return !strings.Contains(word, "=") || filepath.IsAbs(word) })
+		argv = argv[1+command:]
+	}
+	for i, word := range argv {
+		mentioned, _ := splitCommandLine([]string{word})
+		if len(mentioned) == 0 || slices.Contains(files, mentioned[0]) {
+			continue
+		}
+		isInterpreted := len(files) == 0 && isRegularFile(word) && (hasSourceExtension(word) || i == 1 && isInterpreter(argv[0]))
+		if isScript(mentioned[0]) || isInterpreted || isPlaybook(argv, i) {
+			files = append(files, mentioned[0])
+		}
+	}
+	if len(files) == 0 && len(argv) > 0 {
+		return argv[:1]
+	}
+	return files
+}
+
+// isPlaybook reports whether the word at index i is a YAML file that is not the value of a flag.
+func isPlaybook(argv []string, i int) bool {
+	isYAML := slices.Contains([]string{".yml", ".yaml"}, filepath.Ext(argv[i]))
+	return i > 0 && isYAML && isRegularFile(argv[i]) && !takesSecretFile(argv[i-1])
+}
+
+// takesSecretFile reports whether a word is a flag whose name suggests that its value is a file with credentials.
+func takesSecretFile(word string) bool {
+	isBareFlag := strings.HasPrefix(word, "-") && !strings.Contains(word, "=")
+	return isBareFlag && slices.ContainsFunc([]string{"pass", "secret", "vault", "key", "token", "cred"}, func(part string) bool {
+		return strings.Contains(word, part)
+	})
+}
+
+func hasSourceExtension(path string) bool {
+	return slices.Contains([]string{".pl", ".rb", ".js", ".go", ".mk"}, filepath.Ext(path)) || filepath.Base(path) == "Makefile"
+}
+
+// isInterpreter reports whether an executable runs the file that is its first argument.
+func isInterpreter(path string) bool {
+	name := strings.TrimRight(filepath.Base(path), "0123456789.") // as in python3.13
+	return slices.Contains([]string{"sh", "bash", "dash", "ksh", "zsh", "python", "perl", "ruby", "node"}, name)
+}
+
+// digestOf returns a file's SHA-256 digest in hexadecimal, or "" if the file cannot be read. A binary can be executable but unreadable.
+func digestOf(path string) string {
+	file, err := os.Open(path)
+	if err != nil {
+		return ""
+	}
+	defer file.Close() //nolint:errcheck // read-only
+	hash := sha256.New()
+	if _, err := io.Copy(hash, file); err != nil {
+		return ""
+	}
+	return hex.EncodeToString(hash.Sum(nil))
+}
