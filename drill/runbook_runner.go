@@ -29,6 +29,7 @@ type runbookRunner struct {
 	result   *verify.ExternalRecovery // the same as recovery.runbook
 	notes    []string                 // warnings that apply whatever the runbook does
 	first    readiness.FirstWrite     // of the latest run
+	members  memberWatch
 	// oldDatabases maps the names of the running members to the paths of their databases before the runbook ran.
 	oldDatabases map[string]string
 }
@@ -95,6 +96,7 @@ func (r *runbookRunner) run(ctx context.Context) error {
 		return context.Cause(ctx)
 	}
 	r.recordMembers(statuses)
+	r.recordMilestones(statuses, outcome)
 	if err := r.resourceLimitError(statuses); err != nil {
 		return err
 	}
@@ -148,6 +150,7 @@ func (r *runbookRunner) runUntilWritable(ctx context.Context, expected *harness.
 		var err error
 		if outcome.FirstWrite, err = r.awaitFirstWrite(runCtx, expected.Access()); err == nil {
 			close(writable)
+			go r.members.follow(runCtx, expected, string(outcome.Canary.Key))
 		}
 		written <- err
 	}()

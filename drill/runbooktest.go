@@ -34,6 +34,8 @@ type runbookTest struct {
 	layout harness.Layout
 	// candidates are the copies of the members' databases, from which the runbook may restore instead of the backup.
 	candidates []recovery.Source
+	// replayedTo is the revision that a replay of the survivors' WALs has reached, or 0 if there was no replay.
+	replayedTo int64
 	// minBackupRevision is the cluster's revision before the user's backup command started, or 0 without a backup command.
 	minBackupRevision int64
 	// isRetest is set if the runbook has already passed a run by restarting the members.
@@ -61,7 +63,7 @@ func (t *runbookTest) run(ctx context.Context) error {
 		return err
 	}
 	t.runUserCheck(ctx)
-	return nil
+	return t.findAvoidableLoss()
 }
 
 // positionBeforeFault returns a position that the old cluster's Raft log has reached.

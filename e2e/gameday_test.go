@@ -67,6 +67,22 @@ var _ = Describe("gameday", Label("cli", "etcd"), func() {
 			MatchRegexp(`(?s)replay.*restore`), int64(100)),
 	)
 
+	It("fails players who lose more than the target, and says that the loss was avoidable", Label("full"), func(ctx SpecContext) {
+		u := processUser()
+		stdin, enter := io.Pipe()
+		u.stdin = stdin
+		game := u.run("gameday", "--within", "1s", "--lose", "quorum", "--fault", "wipe", "--max-lost", "0", "--rpo", "1h")
+		DeferCleanup(enter.Close)
+		Eventually(ctx, game.Err).Should(gbytes.Say(outageAnnouncement))
+		u.stdin = strings.NewReader(absolute(filepath.Join(runbooks, "restore.sh")) + "\n")
+		u.call("gameday", "join").expectExit(ctx, 0)
+		Eventually(ctx, game.Err).Should(gbytes.Say("Client writes resumed"))
+		Expect(enter.Close()).To(Succeed())
+		game.expectExit(ctx, 1)
+		Expect(game.report().Targets).To(HaveExactElements(HaveField("Met", true), HaveField("Met", false)))
+		Expect(string(game.Out.Contents())).To(And(ContainSubstring("avoidable"), ContainSubstring("snapshot save")))
+	})
+
 	It("reports only what it observed of a restore from the players' own snapshot", Label("full"), func(ctx SpecContext) {
 		u := processUser()
 		stdin, enter := io.Pipe()
@@ -116,6 +132,7 @@ func followHints(ctx context.Context, u user) string {
 		hints = append(hints, string(hint.Out.Contents()))
 	}
 	Expect(hints[1]).To(MatchRegexp(`(?s)restart.*replace.*etcd-drill open.*etcd-drill restore`))
+	Expect(hints[2]).To(ContainSubstring("snapshot save"))
 	// The first hint has a command after the colon in its first line. The fourth hint is a heading followed by commands.
 	_, firstCommand, _ := strings.Cut(strings.SplitN(hints[0], "\n", 2)[0], ": ")
 	_, commands, _ := strings.Cut(hints[3], "\n")

@@ -43,8 +43,10 @@ func (s Solution) Write(runDir, gameDir string) error {
 		"Check the state of every member: " + s.Program + ` diagnose "$DRILL_ENDPOINTS" --unit none --manifest-dir none`,
 		survivors + " Check which members still have their data directories.\n" + strings.Join(report.RecoveryOrder(), "\n"),
 		"To restart a member with its existing data: etcd --data-dir $DRILL_m1_DATA_DIR $DRILL_m1_FLAGS >m1.log 2>&1 &\n" +
-			"If a majority has no data, stop the survivors, and save their data with etcd-drill replay. If there is no survivor, use " +
-			"the latest backup, $DRILL_BACKUP. Restore every member from the same file with etcd-drill restore.",
+			"If a majority has no data, a survivor has newer data than the backup. Save it first, which does not need quorum: " +
+			"etcdctl --endpoints SURVIVOR_URL snapshot save survivor.db\n" +
+			"To also keep the writes that are only in the survivors' WALs, stop the survivors and run etcd-drill replay. If there is no " +
+			"survivor, use the latest backup, $DRILL_BACKUP. Restore every member from the same file with etcd-drill restore.",
 		"These commands recover the cluster:\n" + solution,
 	})
 	if err != nil {

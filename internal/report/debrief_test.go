@@ -1,0 +1,35 @@
+package report
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+)
+
+func TestDebrief(t *testing.T) {
+	r := Report{
+		Runbook: &verify.ExternalRecovery{Program: "restore.sh"},
+		RTO:     RTO{SignalAt: time.Unix(1, 0), Complete: true, Total: 2 * time.Second},
+		Verdict: verify.Verdict{Outcome: verify.Intact, Loss: verify.Loss{Writes: 30}, Compared: verify.Compared{Members: 3}},
+		Debrief: &Debrief{
+			AllMembers:   41 * time.Second,
+			RunbookEnded: 45 * time.Second,
+			Avoidable:    []AvoidableLoss{{Method: ByReplay, Writes: 30}, {Method: BySnapshot, Member: "m2", Writes: 28}},
+		},
+	}
+	text := strings.Join(r.detailLines(0), "\n")
+	for _, want := range []string{
+		"every member back after 41", "runbook ended after 45", "WALs still had all lost writes", "m2 still had at least 28 of the",
+		"etcd-drill replay", "snapshot save",
+	} {
+		if !strings.Contains(text, want) {
+			t.Errorf("the result lacks %q:\n%s", want, text)
+		}
+	}
+	r.Failure = "the evidence is incomplete"
+	if text := strings.Join(r.detailLines(0), "\n"); strings.Contains(text, "avoidable") || strings.Contains(text, "snapshot save") {
+		t.Errorf("a run without a verdict has advice about its loss:\n%s", text)
+	}
+}
