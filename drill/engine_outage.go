@@ -26,12 +26,44 @@ type quorumLoss struct {
 	waited  time.Duration // the time since then that does not count toward the recovery
 	isTimed bool          // a wait step has specified how long the outage lasts
 
+	fetching      time.Duration // the time that steps have spent on saving or copying backups during the loss
+	checking      time.Duration // and on checking them
+	backedUpFirst bool          // a backup was taken before the loss was observed
+
 	proof     faults.Proof // zero until the loss has been observed
 	survivors []string     // the members that were observed
 }
 
 // start returns the time from which the recovery is measured.
 func (l *quorumLoss) start() time.Time { return l.since.Add(l.waited) }
+
+// addBackup notes the times of a backup that a step has just finished checking.
+func (l *quorumLoss) addBackup(startedAt, fetchedAt time.Time) {
+	l.fetching += fetchedAt.Sub(startedAt)
+	l.checking += time.Since(fetchedAt)
+	l.backedUpFirst = l.backedUpFirst || !l.proof.Lost
+}
+
+// separateBackups takes the backups' time out of the first part of a recovery, which covers all steps before the recovery itself. The total
+// does not change.
+func (l *quorumLoss) separateBackups(parts []report.Part) []report.Part {
+	if l.fetching == 0 || len(parts) == 0 || parts[0].Name != report.PartDetect {
+		return parts
+	}
+	detect := report.Part{Name: report.PartDetect, Duration: parts[0].Duration - l.fetching - l.checking}
+	fetch := report.Part{Name: report.PartFetch, Duration: l.fetching}
+	check := report.Part{Name: report.PartCheck, Duration: l.checking}
+	separated := []report.Part{detect, fetch, check}
+	if l.backedUpFirst {
+		separated = []report.Part{fetch, check, detect}
+	}
+	after := parts[0].After
+	for i := range separated {
+		separated[i].After = after
+		after += separated[i].Duration
+	}
+	return append(separated, parts[1:]...)
+}
 
 // outage describes the loss, which is nil if the cluster kept its quorum. saved is data for the fencing check that no member has any more.
 func (l *quorumLoss) outage(cluster *harness.Cluster, left remains, saved *oldData) *Outage {
@@ -148,6 +180,7 @@ func (e *engine) recordHealing(loss *quorumLoss, startedAt time.Time, isComplete
 	}
 	recovered := &report.ScenarioRecovery{QuorumLost: true, RTO: report.NewRTO(loss.start(), parts)}
 	recovered.RTO.SignalAt = loss.since
+	recovered.RTO.Parts = loss.separateBackups(recovered.RTO.Parts)
 	e.step().Recovery = recovered
 	e.outages[len(e.story)-1] = loss.evidence()
 }

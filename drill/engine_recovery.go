@@ -39,7 +39,8 @@ func (e *engine) backUp(ctx context.Context, step scenario.Step) (err error) {
 	// The phases write a backup to a fixed path in the drill's directory, so each backup gets a directory of its own.
 	dir := filepath.Join(e.drill.run.WorkDir(), fmt.Sprintf("backup-%d", len(e.backups)+1))
 	d := e.history.drill.child(artifacts.Folder(dir), e.drill.events)
-	backup := namedBackup{taken: verify.Taken{At: time.Now()}, history: e.history, flushed: e.state.Flushed()}
+	startedAt := time.Now()
+	backup := namedBackup{taken: verify.Taken{At: startedAt}, history: e.history, flushed: e.state.Flushed()}
 	if step.Verb == scenario.CopyDB {
 		backup.source, err = d.copyDB(ctx, m)
 	} else if backup.source, err = d.BackupFrom(ctx, m); err == nil {
@@ -50,6 +51,9 @@ func (e *engine) backUp(ctx context.Context, step scenario.Step) (err error) {
 		backup.taken = verify.Taken{From: m.ID(), Name: m.Name(), At: d.snapshots[0].requested}
 	}
 	e.backups[step.Backup] = backup
+	if ongoing := e.unrecovered(); ongoing != nil && err == nil {
+		ongoing.addBackup(startedAt, d.events.Latest(EventFetched))
+	}
 	return err
 }
 
@@ -66,6 +70,7 @@ func (e *engine) recoverCluster(ctx context.Context, step scenario.Step) error {
 	e.outages[len(e.story)-1] = e.outage().evidence()
 	if ongoing := e.unrecovered(); ongoing != nil {
 		recovered.RTO.SignalAt = ongoing.since
+		recovered.RTO.Parts = ongoing.separateBackups(recovered.RTO.Parts)
 	}
 	recovered.Plan = rec.planReport()
 	if err != nil {

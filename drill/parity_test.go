@@ -62,7 +62,6 @@ func intendedDifferences() []difference {
 		{`field: outage\.reason`, "replace", "only an expect step observes that quorum is kept"},
 		{`part: (start|elect|first read|all members agree)`, "restart", "a heal step does not know which members it has to start"},
 		{`phase: (disaster|recover)`, "replace", "a scenario has these phases only if it loses quorum or restores a backup"},
-		{`part: (fetch source|check)`, "snapshot-after|db|seed", "taking a backup is a step of its own, whose time is part of detect"},
 	}
 }
 
@@ -185,8 +184,12 @@ func addReportFacts(t *testing.T, result drill.Report, add func(string, ...any))
 	for _, phase := range result.Phases {
 		add("phase: %s", phase.Name)
 	}
+	attributed := result.RTO.Gap
 	for _, part := range result.RTO.Parts {
 		add("part: %s", part.Name)
+		if attributed += part.Duration; part.Name == report.PartFirstWrite && attributed != result.RTO.Total {
+			t.Errorf("the parts add up to %s, but the total is %s", attributed, result.RTO.Total)
+		}
 		if part.Name == report.PartDetect {
 			add("the time includes the observation: %t", part.Duration >= faults.DefaultWindow)
 		}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"sync"
 	"time"
 )
@@ -134,6 +135,16 @@ func (e *Events) At(name EventName) time.Time {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	for _, event := range e.logged {
+		if event.Name == name {
+			return event.At
+		}
+	}
+	return time.Time{}
+}
+
+// Latest returns the time of the event's last occurrence, or the zero time if it has not occurred.
+func (e *Events) Latest(name EventName) time.Time {
+	for _, event := range slices.Backward(e.loggedEvents()) {
 		if event.Name == name {
 			return event.At
 		}
