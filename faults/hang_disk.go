@@ -2,7 +2,6 @@ package faults
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
@@ -56,7 +55,7 @@ func checkReadHangs(ctx context.Context, m *harness.Member, timeout time.Duratio
 	if err == nil {
 		return fmt.Errorf("%s: %w", m.Name(), errResponded)
 	}
-	if await.Err(ctx) != nil || !errors.Is(requestCtx.Err(), context.DeadlineExceeded) { // only a read that had its full time counts
+	if await.Err(ctx) != nil || await.Err(requestCtx) == nil { // only a read that had its full time counts
 		return err
 	}
 	return nil
