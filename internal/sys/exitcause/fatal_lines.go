@@ -12,7 +12,8 @@ import (
 const maxFatalLines = 2
 
 // FatalLines returns the last lines in a log file that explain why etcd exited, each prefixed with the file's name. These are log entries
-// at level fatal or panic, and crash messages from the Go runtime. If there are none, it returns the last errors from etcdctl and etcdutl.
+// at level fatal or panic, and crash messages from the Go runtime. If there are none, it returns the last errors from etcdctl and etcdutl,
+// and the lines with which etcd rejects a flag.
 func FatalLines(path string) (fatal []string) {
 	file, err := os.Open(path)
 	if err != nil {
@@ -25,7 +26,7 @@ func FatalLines(path string) (fatal []string) {
 		line, err = lines.ReadString('\n')
 		if text := fatalMessage(line); text != "" {
 			fatal = append(fatal, filepath.Base(path)+": "+text)
-		} else if strings.HasPrefix(line, "Error: ") {
+		} else if strings.HasPrefix(line, "Error: ") || flagError.MatchString(line) {
 			toolErrors = append(toolErrors, filepath.Base(path)+": "+strings.TrimSpace(line))
 		}
 	}

@@ -18,6 +18,7 @@ func TestFatalLines(t *testing.T) {
 		"panic: failed to recover v3 backend from snapshot\n\ngoroutine 1 [running]:\n": {
 			"m1.log: panic: failed to recover v3 backend from snapshot",
 		},
+		"flag provided but not defined: -x\nUsage:\n":              {"m1.log: flag provided but not defined: -x"},
 		"Error: unknown flag: --data-dir\n":                        {"m1.log: Error: unknown flag: --data-dir"},
 		"panic: a\nError: unhealthy cluster\npanic: b\npanic: c\n": {"m1.log: panic: b", "m1.log: panic: c"},
 	} {
