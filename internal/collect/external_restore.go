@@ -29,7 +29,8 @@ func ExternalPlan(restored *harness.Cluster, layout harness.Layout) recovery.Pla
 }
 
 // PlanOf reconstructs the recovery plan of an externally restored cluster, including the backup that was restored and the revision bump. If
-// the cluster matches none of the backups, found is false and the plan contains the first backup.
+// the cluster matches none of the backups, found is false and the plan contains the first backup that ends before the
+// cluster's revision, or else the last one. Its keys can then be compared, if the backups are ordered from newest to oldest.
 func (r Reader) PlanOf(
 	ctx context.Context, backups []recovery.Source, restored *harness.Cluster, layout harness.Layout,
 ) (plan recovery.Plan, found bool, err error) {
@@ -50,7 +51,15 @@ func (r Reader) PlanOf(
 			return plan, matches, nil
 		}
 	}
-	plan.Source = backups[0] // the verifier reports the differences
+	status, err := client.Status(ctx, client.Endpoints()[0])
+	if err != nil {
+		return plan, false, fmt.Errorf("read status: %w", err)
+	}
+	for _, plan.Source = range backups { // the verifier reports the differences
+		if plan.Source.RestorePoint < status.Header.Revision {
+			break
+		}
+	}
 	return plan, false, nil
 }
 
