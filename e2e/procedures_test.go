@@ -63,7 +63,7 @@ var _ = Describe("observe evaluates an external recovery", Label("cli", "etcd", 
 		}),
 		Entry("restarts the cluster without data", Label("full"), procedure{
 			script: "stop a b c; rm -r *.etcd; start a b c",
-			code:   1, wantOutput: `FAILED\n.*cluster is empty: .*\d+ writes`,
+			code:   1, wantOutput: `FAILED\n.*NO +the cluster is empty(?s:.*)How much is lost\? +ALL `,
 		}),
 		Entry("restores one member from an older snapshot", Label("full"), procedure{
 			script: `on a snapshot save older.db; on a watch --prefix "" | head -n 60 >/dev/null; on a snapshot save snapshot.db

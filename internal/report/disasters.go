@@ -73,11 +73,16 @@ func (r Report) Mistake() string {
 		{kind: verify.StaleID, name: "same cluster ID as before"},
 		{kind: verify.Outdated, name: "writes made before the backup are missing"},
 		{kind: verify.BadRunbook},
-		{kind: verify.Dead}, // last, because it can follow from any of the others
 	} {
 		if i := indexOf(mistake.kind); i >= 0 {
 			return cmp.Or(mistake.name, firstClause(r.Verdict.Findings[i].Text))
 		}
+	}
+	if r.explanation() != nil {
+		return r.reason()
+	}
+	if i := indexOf(verify.Dead); i >= 0 { // last, because it can follow from any of the others
+		return firstClause(r.Verdict.Findings[i].Text)
 	}
 	first := r.Verdict.Findings[0]
 	return fmt.Sprintf("%s: %s", findingLabel(first.Kind), first.Text)

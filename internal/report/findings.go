@@ -11,7 +11,13 @@ func (r Report) advice() (remedies []string) {
 	if r.Spec.Disaster == "damaged-backup" && r.outcome() == verify.Damaged {
 		remedies = append(remedies, "If the newest backup is corrupt, restore the previous one.")
 	}
-	for _, f := range r.Verdict.Findings {
+	findings, _ := r.splitFindings()
+	for _, f := range findings {
+		// The explanation's next step replaces the general advice to start the members or to repeat the restore.
+		isGeneral := f.Kind == verify.BadRunbook && r.Runbook != nil && len(r.Runbook.Alarms) == 0 || r.dataCorrupt()
+		if r.explanation() != nil && isGeneral {
+			continue
+		}
 		if f.Do != "" && !slices.Contains(remedies, f.Do) {
 			remedies = append(remedies, f.Do)
 		}
@@ -43,7 +49,7 @@ func failures(findings []verify.Finding) []verify.Finding {
 // unusedBackupNotice returns a notice if the cluster resumed from its old data instead of the backup. It returns "" otherwise, and if
 // restored members may have joined old ones.
 func (r Report) unusedBackupNotice() string {
-	if r.Runbook == nil || !r.Runbook.WentOn || r.dataCorrupt() || len(r.Runbook.StillOld) > 0 {
+	if r.Runbook == nil || !r.Runbook.WentOn || r.dataCorrupt() || r.uncountedLoss() != "" || len(r.Runbook.StillOld) > 0 {
 		return ""
 	}
 	if r.Outage != nil && !r.Outage.QuorumLost {

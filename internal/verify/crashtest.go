@@ -72,6 +72,9 @@ func (v Verdict) With(after Afterwards) Verdict {
 	}
 	v.Findings = v.Findings[:min(len(v.Findings), MaxFindings)]
 	v.FindingCount += after.FindingCount
+	if v.Outcome != Damaged {
+		v.Explanation = after.Explanation.during("in the crash test after the recovery")
+	}
 	claim := Claim{
 		Name:  claimCrashTest,
 		State: Proved,

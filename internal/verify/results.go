@@ -115,8 +115,10 @@ func (v Verdict) withResults(results []Result) Verdict {
 	return v
 }
 
-// conclude returns the verdict with a result for every required check that has none yet. crashTest is nil if there was no crash test.
+// conclude returns the verdict with a result for every required check that has none yet, and with its explanation. crashTest is nil if
+// there was no crash test.
 func (v Verdict) conclude(ev Evidence, crashTest *Verdict) Verdict {
+	v = v.explained(ev)
 	if ev.Format < requiredFormat {
 		return v
 	}

@@ -100,6 +100,7 @@ func (v Verdict) withHistory(history Verdict, label, step string) Verdict {
 	}
 	v.Findings = slices.Concat(v.Findings, afterStep(history.Findings))
 	v.FindingCount += history.FindingCount
+	v.Explanation = cmp.Or(v.Explanation, history.Explanation.during("after "+step))
 	v.Hazards = slices.Concat(v.Hazards, afterStep(history.Hazards))
 	for _, claim := range history.Claims {
 		claim.Text = strings.TrimPrefix(label+": "+claim.Text, ": ")

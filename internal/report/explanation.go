@@ -1,0 +1,83 @@
+package report
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+)
+
+// explanation returns the explanation of a failed recovery, or nil if the findings must speak for themselves.
+func (r Report) explanation() *verify.Explanation {
+	if r.withoutInconsistency().outcome() != verify.Damaged {
+		return nil
+	}
+	return r.Verdict.Explanation
+}
+
+// explainedShort returns the short answer to "Would it come back?" for an explained failure.
+func (r Report) explainedShort() string {
+	e := r.explanation()
+	switch {
+	case r.dataCorrupt() && !r.onlyCompares(): // otherwise the cluster may have been restored from a different backup
+		return "CORRUPT"
+	case e.Is(verify.ConditionMembership, verify.ConditionReusedID, verify.ConditionMemberDown) && r.Verdict.Compared.Keys > 0:
+		return "PARTLY"
+	}
+	return "NO"
+}
+
+// uncountedLoss describes a loss that the count of lost writes would understate, or returns "".
+func (r Report) uncountedLoss() string {
+	if e := r.explanation(); e != nil {
+		return e.Loss
+	}
+	return ""
+}
+
+// splitFindings separates the findings that follow from the explanation from the others.
+func (r Report) splitFindings() (others, consequences []verify.Finding) {
+	e := r.explanation()
+	for _, f := range r.Verdict.Findings {
+		if e.Explains(f) {
+			consequences = append(consequences, f)
+		} else {
+			others = append(others, f)
+		}
+	}
+	return others, consequences
+}
+
+// countByLabel summarizes findings, as in "missing data (50), not verified (2)".
+func countByLabel(findings []verify.Finding) string {
+	var kinds []verify.Kind
+	counts := map[verify.Kind]int{}
+	for _, f := range findings {
+		if !slices.Contains(kinds, f.Kind) {
+			kinds = append(kinds, f.Kind)
+		}
+		counts[f.Kind]++
+	}
+	counted := mapSlice(kinds, func(kind verify.Kind) string { return fmt.Sprintf("%s (%d)", findingLabel(kind), counts[kind]) })
+	return strings.Join(counted, ", ")
+}
+
+// findingTable is a group of findings in the HTML report.
+type findingTable struct {
+	Folded string // the summary of a table that is folded away, or empty
+	Rows   []verify.Finding
+}
+
+// FindingTables returns the findings that the explanation does not cover, followed by those that follow from it.
+func (v view) FindingTables() (tables []findingTable) {
+	const maxRows = 50
+	others, consequences := v.splitFindings()
+	if len(others) > 0 {
+		tables = append(tables, findingTable{Rows: others[:min(len(others), maxRows)]})
+	}
+	if len(consequences) > 0 {
+		tables = append(tables, findingTable{Folded: countByLabel(consequences), Rows: consequences[:min(len(consequences), maxRows)]})
+	}
+	return tables
+}

@@ -1,0 +1,75 @@
+package report
+
+import (
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+)
+
+func explainedFailure(condition verify.Condition, loss string) Report {
+	return Report{
+		Runbook: &verify.ExternalRecovery{},
+		RTO:     RTO{Complete: true, Total: time.Second, SignalAt: time.Unix(1, 0)},
+		Verdict: verify.Verdict{
+			Outcome:      verify.Damaged,
+			FindingCount: 2,
+			Findings: []verify.Finding{
+				{Kind: verify.Changed, Outcome: verify.Damaged, Text: "a consequence", Do: "Repeat everything."},
+				{Kind: verify.TooFewMembers, Outcome: verify.Damaged, Text: "a separate problem"},
+			},
+			Loss:     verify.Loss{Writes: 13},
+			Compared: verify.Compared{Keys: 40, Members: 1},
+			Claims:   []verify.Claim{{Name: "prefix", State: verify.Proved}},
+			Explanation: &verify.Explanation{
+				Condition: condition, Text: "the state", Next: "Take a step.", Loss: loss, Consequences: []verify.Kind{verify.Changed},
+			},
+		},
+	}
+}
+
+func TestExplainedAnswers(t *testing.T) {
+	for _, c := range []struct {
+		condition                      verify.Condition
+		loss, wantShort, wantLossShort string
+	}{
+		{verify.ConditionEmpty, "all data", "NO", "ALL"},
+		{verify.ConditionOtherBackup, "older data", "NO", "UNKNOWN"},
+		{verify.ConditionChanged, "older data", "CORRUPT", "UNKNOWN"},
+		{verify.ConditionMembership, "", "PARTLY", "13 writes"},
+	} {
+		r := explainedFailure(c.condition, c.loss)
+		if a := r.recoveryAnswer(); a.Short != c.wantShort || a.Text != "the state" {
+			t.Errorf("%s: got %+v, want %s with the explanation", c.condition, a, c.wantShort)
+		}
+		if a := r.lossAnswer(); a.Short != c.wantLossShort || strings.Contains(a.Text, "corrupt") {
+			t.Errorf("%s: got loss %+v, want %s", c.condition, a, c.wantLossShort)
+		}
+		if _, unknown := r.measure(TargetMaxLost); unknown != c.loss {
+			t.Errorf("%s: got %q as the reason why --max-lost is not measured, want %q", c.condition, unknown, c.loss)
+		}
+		if a := r.timeAnswer(); a.Class == Passed || a.Short == "UNKNOWN" {
+			t.Errorf("%s: got time %+v, want a time that is not green", c.condition, a)
+		}
+	}
+}
+
+func TestConsequencesAreFolded(t *testing.T) {
+	r := explainedFailure(verify.ConditionEmpty, "all data")
+	var text, page strings.Builder
+	if err := errors.Join(WriteText(&text, r, Style{}), WriteHTML(&page, Page{Report: r})); err != nil {
+		t.Fatal(err)
+	}
+	open, folded, _ := strings.Cut(page.String(), "<details><summary>Findings")
+	for _, shown := range []string{text.String(), open} {
+		hasEssentials := strings.Contains(shown, "Next: Take a step.") && strings.Contains(shown, "a separate problem")
+		if !hasEssentials || strings.Contains(shown, "a consequence") || strings.Contains(shown, "Repeat everything") {
+			t.Errorf("want the next step and the separate problem, but not the consequence, in:\n%s", shown)
+		}
+	}
+	if !strings.Contains(text.String(), "changed data (1)") || !strings.Contains(folded, "a consequence") {
+		t.Errorf("want the consequence counted in the text and folded in the page:\n%s\n%s", text.String(), folded)
+	}
+}

@@ -1,0 +1,245 @@
+package verify
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/etcd-drill/etcd-drill/internal/ledger"
+)
+
+// defaultPeerURL is the peer URL of a member that was restored without --initial-advertise-peer-urls and --initial-cluster.
+const defaultPeerURL = "http://localhost:2380"
+
+// explainData returns the explanation that the members' data supports, or nil. A condition comes before those that it would also cause.
+func (j *judge) explainData(v Verdict) *Explanation {
+	if v.Outcome != Damaged || j.ref == nil {
+		return nil
+	}
+	return cmp.Or(
+		j.explainMixed(v), j.explainFilled(v), j.explainEmpty(), j.explainOtherBackup(v), j.explainChanged(v), j.explainMembership(v),
+	)
+}
+
+// startedAt returns the revision that the recovered cluster had before its first write or, if the drill made none, its current revision. It
+// returns 0 if that is unknown.
+func (j *judge) startedAt() int64 {
+	switch c := j.ev.Canary; {
+	case j.isReadOnly():
+		return j.highestRevision()
+	case !c.Acknowledged:
+		return 0
+	case c.Dry:
+		return c.Revision
+	default:
+		return c.Revision - 1
+	}
+}
+
+func (j *judge) highestRevision() (revision int64) {
+	for _, m := range j.ev.Restored {
+		revision = max(revision, m.Revision)
+	}
+	return revision
+}
+
+// startedBehind reports whether the cluster started at a lower revision than the backup that it is compared with.
+func (j *judge) startedBehind() bool {
+	return j.ev.Source != nil && j.ev.Origin == nil && j.startedAt() > 0 && j.startedAt() < j.ref.revision
+}
+
+// startedEmpty reports whether the cluster had none of the data that it should have had.
+func (j *judge) startedEmpty() bool {
+	if o := j.ev.Origin; o != nil {
+		return o.Empty || !o.Shared && !j.ref.unknown() && o.Keys == 0 && o.MinRevision > emptyStore
+	}
+	return j.startedBehind() && (j.startedAt() == emptyStore || j.ev.externalRecovery().NoneLeft())
+}
+
+// explainFilled explains a runbook that writes the keys into the running cluster, which is compared as of its first write.
+func (j *judge) explainFilled(v Verdict) *Explanation {
+	_, outdated := v.failure(Outdated, Missing)
+	incomplete := j.startedEmpty() || j.ref.renumbered && outdated
+	onlyClient := j.ev.Runbook != nil && !j.isReadOnly() && !j.isShared() && !j.hasApplication()
+	// The drill's first write can be applied once for each member that it was sent to.
+	if !incomplete || !onlyClient || j.highestRevision() <= j.ev.Canary.Revision+int64(j.ev.Members) {
+		return nil
+	}
+	return &Explanation{
+		Condition: ConditionFilled,
+		Text: fmt.Sprintf("the cluster accepted clients before it had its data, and %s were written into it afterwards; "+
+			"a restore must be complete before the cluster accepts writes", plural(j.highestRevision()-j.ev.Canary.Revision, "revision")),
+		Next:         "Write the keys into a temporary member at a different address, and restore every member from a snapshot of that member.",
+		Loss:         "the keys that were written into the running cluster were not compared",
+		Consequences: wrongDataKinds(),
+	}
+}
+
+func (j *judge) explainEmpty() *Explanation {
+	if !j.startedEmpty() {
+		return nil
+	}
+	return &Explanation{
+		Condition:    ConditionEmpty,
+		Text:         "the cluster is empty: etcd started as a new cluster, without the backup's data",
+		Next:         j.nextRestore("Check that the restore succeeds, and that etcd starts on the data directory that the restore created."),
+		Loss:         "all data is lost",
+		Consequences: append(wrongDataKinds(), StaleID, WrongID, Unfenced),
+	}
+}
+
+// explainMixed explains members that are at different revisions although nothing has been written to them but the same first write.
+func (j *judge) explainMixed(v Verdict) *Explanation {
+	run := j.ev.externalRecovery()
+	e := &Explanation{
+		Condition:    ConditionMixed,
+		Next:         j.nextRestore("Restore every member from the same file, and start no member on a different data directory."),
+		Loss:         uncertainLoss,
+		Consequences: wrongDataKinds(),
+	}
+	if len(run.Ahead) > 0 {
+		e.Text = "the members were not restored from the same data; these have a higher revision at the same Raft index: " + listNames(run.Ahead)
+		return e
+	}
+	_, diverged := v.failure(Diverged)
+	isBehind := func(m Member) bool { return m.Revision != 0 && m.Revision < j.highestRevision() }
+	isIdleRestore := j.ev.Identity.Fresh && j.hasLedger() && !j.isShared()
+	if !diverged || !isIdleRestore || !slices.ContainsFunc(j.ev.Restored, isBehind) {
+		return nil
+	}
+	var revisions []string
+	for _, m := range j.ev.Restored {
+		revisions = append(revisions, fmt.Sprintf("%s is at revision %d", m.Name, m.Revision))
+	}
+	e.Text = "the members form one cluster but have different data: " + strings.Join(revisions, ", ")
+	if j.ev.Runbook == nil {
+		e.Next = checkBuild
+	}
+	return e
+}
+
+func (j *judge) explainOtherBackup(v Verdict) *Explanation {
+	e := &Explanation{
+		Condition:    ConditionOtherBackup,
+		Next:         j.nextRestore("Check which file the restore reads, and restore the newest backup of this cluster."),
+		Loss:         j.olderLoss("missing"),
+		Consequences: wrongDataKinds(),
+	}
+	o := j.ev.Origin
+	_, foreign := v.failure(Foreign)
+	_, outdated := v.failure(Outdated)
+	switch {
+	case j.startedBehind():
+		e.Text = fmt.Sprintf("the cluster has an older or different backup: it was restored at revision %d, but the backup ends at revision %d",
+			j.startedAt(), j.ref.revision)
+	case foreign:
+		e.Text = fmt.Sprintf("the cluster has different data: none of its %s has a value from the old cluster", plural(o.Keys, "key"))
+		e.Next = j.ev.externalRecovery().remedy(Foreign) + " The workload's values are binary, so the scripts must not treat them as text."
+		e.Loss = "none of the old cluster's data was restored"
+	case j.compared.Members > 0 && j.compared.Keys > 0 && j.missingKeys == j.compared.Keys*int64(j.compared.Members):
+		e.Text = fmt.Sprintf("the cluster has different data: it has none of the %s in %s", plural(j.compared.Keys, "key"), j.ref.name())
+		e.Loss = "none of the backup's data was restored"
+	case outdated && o != nil:
+		e.Text = fmt.Sprintf("the cluster has an older backup: its data ends at revision %d, but the old cluster had reached revision %d "+
+			"before the last backup was started", o.Revision, o.MinRevision)
+		e.Next = j.ev.externalRecovery().remedy(Outdated)
+		e.Loss = "" // it is counted from the revision that was restored
+		e.Consequences = []Kind{Outdated, NoEvidence}
+	case j.isShared() && j.ev.Identity.Fresh && o.Known == 0:
+		e.Text = "the cluster has none of the workload's keys: it is empty, or has a backup from before the workload started"
+		e.Loss = "all of the workload's writes are lost, and earlier data may be lost too"
+		e.Consequences = []Kind{NoEvidence}
+	default:
+		return nil
+	}
+	return e
+}
+
+func (j *judge) explainChanged(v Verdict) *Explanation {
+	f, found := v.dataDifference(j.memberListFindings())
+	if !found {
+		return nil
+	}
+	e := &Explanation{
+		Condition:    ConditionChanged,
+		Text:         "the stored data differs: " + f.Text,
+		Next:         checkBuild,
+		Loss:         j.olderLoss("missing or changed"),
+		Consequences: []Kind{NoEvidence},
+	}
+	switch {
+	case f.Kind == Twice:
+		e.Next = j.ev.externalRecovery().remedy(Twice)
+	case j.ev.Runbook != nil:
+		e.Next = j.nextRestore("Restore every member from an unmodified snapshot, and let etcdutl check its hash.")
+	case j.ev.Source != nil && j.findings.failures[claimPrefix] > 0:
+		e.Next = "The backup itself has wrong data. Restore an earlier backup, or one from a different member."
+	}
+	return e
+}
+
+// explainMembership explains a wrong member list. It must follow the explanations of wrong data.
+func (j *judge) explainMembership(v Verdict) *Explanation {
+	e := &Explanation{Condition: ConditionMembership, Consequences: []Kind{Missing, Changed, Dead, NoEvidence}}
+	lists := j.memberListFindings()
+	seat, planned, found := j.defaultPeer()
+	switch {
+	case found && (len(lists) > 0 || len(j.ev.externalRecovery().Missing) > 0):
+		e.Text = fmt.Sprintf("the member list has the default peer URL %s for %s, so no member can join", defaultPeerURL, seat.Name)
+		e.Next = fmt.Sprintf("Run `etcdctl member update %s --peer-urls %s`, or restore with --name, --initial-cluster and "+
+			"--initial-advertise-peer-urls.", seat.ID, planned)
+	case len(lists) > 0:
+		e.Text = lists[0].Text
+		e.Next = "Correct the member list with `etcdctl member`, or restore with the right --initial-cluster."
+	default:
+		return nil
+	}
+	if _, lost := v.failure(Lost, Outdated, LeaseEarly); j.compared.Members > 0 && !lost {
+		e.Text = "the data is intact, but " + e.Text
+	}
+	return e
+}
+
+// defaultPeer returns the member that is listed with the default peer URL, and the URLs that it should have, or a placeholder.
+func (j *judge) defaultPeer() (_ ledger.MemberSeat, planned string, found bool) {
+	for _, m := range j.ev.Restored {
+		if m.State == nil {
+			continue
+		}
+		for _, seat := range m.State.Members {
+			planned = "PEER_URL"
+			if i := slices.IndexFunc(j.ev.Roster, func(s ledger.MemberSeat) bool { return s.ID == seat.ID }); i >= 0 {
+				planned = strings.Join(j.ev.Roster[i].PeerURLs, ",")
+			}
+			// A user's own cluster may use that URL on purpose.
+			isOurs := !j.isReadOnly() && !j.isShared()
+			if isOurs && slices.Equal(seat.PeerURLs, []string{defaultPeerURL}) && planned != defaultPeerURL {
+				return seat, planned, true
+			}
+		}
+	}
+	return ledger.MemberSeat{}, "", false
+}
+
+// memberListFindings returns the findings about the member lists, which have the same kinds as findings about data.
+func (j *judge) memberListFindings() []Finding {
+	lists := &judge{ev: j.ev, findings: newFindings(j.ev.Format)}
+	for _, m := range j.ev.Restored {
+		if m.State != nil {
+			lists.checkMemberList(m)
+		}
+	}
+	return lists.findings.list
+}
+
+// olderLoss describes a loss that includes data from before the restore point.
+func (j *judge) olderLoss(state string) string {
+	text := "data from before the restore point is " + state
+	if j.loss.Writes > 0 {
+		text += ", in addition to " + plural(j.loss.Writes, "later write")
+	}
+	return text
+}
+
+func (j *judge) nextRestore(step string) string { return j.ev.externalRecovery().nextRestore(step) }

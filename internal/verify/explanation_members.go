@@ -1,0 +1,143 @@
+package verify
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/etcd-drill/etcd-drill/harness/identity"
+)
+
+// uncertainLoss describes the loss of a cluster whose members have different data.
+const uncertainLoss = "the members have different data, so the loss depends on which data you keep"
+
+// nextRestore returns the next step, preceded by a precaution if the cluster was restored before the check and may hold newer data.
+func (r ExternalRecovery) nextRestore(step string) string {
+	if r.ReadOnly {
+		return r.restoreAdvice()
+	}
+	return step
+}
+
+// explainOldData explains members that an external recovery left on the old cluster's data.
+func (r ExternalRecovery) explainOldData() *Explanation {
+	e := &Explanation{
+		Condition:    ConditionOldData,
+		Next:         r.nextRestore("Stop every old member before the restore, and start each member on its restored data directory."),
+		Loss:         uncertainLoss,
+		Consequences: append(wrongDataKinds(), Split, StaleID, WrongID, Unfenced),
+	}
+	switch {
+	case len(r.Unlinked) > 0:
+		e.Text = "etcd was not stopped on " + listNames(r.Unlinked) + ", and still serves the old data from a moved or deleted database file"
+	case len(r.StillOld) > 0:
+		e.Text = "etcd was not stopped on " + listNames(r.StillOld) + ", and is still running with the old cluster's data"
+	default:
+		return nil
+	}
+	return e
+}
+
+// explainSeparate explains members that do not form one cluster.
+func (r ExternalRecovery) explainSeparate(old identity.ClusterID) *Explanation {
+	apart := listNames(r.Elsewhere, r.Apart, r.Alone)
+	if apart == "" {
+		return nil
+	}
+	e := &Explanation{
+		Condition: ConditionSeparate,
+		Text:      "the members form separate clusters, with a different leader on " + apart,
+		Next: r.nextRestore("Restore every member with the same --initial-cluster, which lists all members, and the same new " +
+			"--initial-cluster-token."),
+		Consequences: []Kind{Split, Dead, WrongID, NoEvidence},
+	}
+	if len(r.Elsewhere) > 0 {
+		e.Text = "the members form separate clusters, with a different cluster ID on " + apart
+	}
+	var leaders, inOldCluster []string
+	for _, m := range r.Members {
+		if m.Leader != 0 && m.Leader == m.Member {
+			leaders = append(leaders, m.Name)
+		}
+		if old != 0 && m.Cluster == old {
+			inOldCluster = append(inOldCluster, m.Name)
+		}
+	}
+	switch {
+	case len(inOldCluster) > 0 && len(inOldCluster) < len(r.Members):
+		e.Text += "; the old cluster's ID is still in use on " + listNames(inOldCluster)
+		e.Next = r.nextRestore("Check that the restore succeeds on every member, with the same new --initial-cluster-token, " +
+			"and that no member starts on its old data directory.")
+		e.Consequences = append(e.Consequences, Unfenced)
+	case len(leaders) == 0:
+		e.Text += "; none of them has elected a leader"
+	case len(leaders) == len(r.Members):
+		e.Text += "; each member is its own leader"
+	}
+	return e
+}
+
+// explainDown explains members that do not respond after an external recovery, with the error that etcd or the runbook has logged.
+func (r ExternalRecovery) explainDown() *Explanation {
+	if len(r.Missing) == 0 {
+		return nil
+	}
+	e := &Explanation{
+		Condition:    ConditionMemberDown,
+		Text:         "no response from " + listNames(r.Missing),
+		Next:         "Check that the recovery starts every member. If a member exits, check the last lines of its log.",
+		Consequences: []Kind{Dead, NoEvidence},
+	}
+	down := slices.DeleteFunc(slices.Clone(r.Members), func(m MemberStatus) bool { return !slices.Contains(r.Missing, m.Name) })
+	if i := slices.IndexFunc(down, func(m MemberStatus) bool { return len(m.Log) > 0 }); i >= 0 {
+		e.Text += fmt.Sprintf("; the error for %s is in %s", down[i].Name, down[i].Log[0])
+		e.Next = "Fix the cause of this error, and repeat the recovery."
+	} else if len(down) > 0 && down[0].Fault != "" {
+		e.Text += fmt.Sprintf(" (%s)", down[0].Fault)
+	}
+	if r.Size != nil && r.Voters() < r.Size.Voters {
+		e.Text = fmt.Sprintf("the cluster has %d of %s; %s", r.Voters(), plural(r.Size.Voters, "member"), e.Text)
+	}
+	if r.ExitCode != 0 {
+		e.Text = fmt.Sprintf("%s exited with code %d; %s", r.Program, r.ExitCode, e.Text)
+		e.Next = "Fix the command that failed. runbook.log in the run directory has its output."
+	}
+	return e
+}
+
+// explainKnownCrash explains a member that has crashed with one of the etcd bugs in docs/etcd-bugs. The finding about any other exit
+// already has the member's own error.
+func (v Verdict) explainKnownCrash() *Explanation {
+	for _, f := range v.Findings {
+		bug, description := knownCrash(f.Text)
+		if bug == "" || f.Outcome != Damaged {
+			continue
+		}
+		member := cmp.Or(f.Member, "a member")
+		return &Explanation{
+			Condition:    ConditionMemberDown,
+			Text:         fmt.Sprintf("%s crashed with a panic that matches the known etcd bug %q: %s", member, bug, description),
+			Next:         "See docs/etcd-bugs/" + bug + ".md for the trigger and the affected versions.",
+			Consequences: []Kind{NoEvidence},
+		}
+	}
+	return nil
+}
+
+// knownCrash returns the name and the description of the bug in docs/etcd-bugs whose panic the text contains, or empty strings.
+func knownCrash(text string) (name, description string) {
+	const nilPointer = "nil pointer dereference"
+	has := func(parts ...string) bool {
+		return !slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(text, part) })
+	}
+	switch {
+	case has(nilPointer, "(*backend).ForceCommit"):
+		return "removed-compacting", "a member that shuts down commits a physical compaction to its closed database"
+	case has(nilPointer, "(*baseReadTx).UnsafeRange", "auth.(*authStore)"):
+		return "auth-store-panic", "a permission check reads from a closed database"
+	case has("failed to update; member unknown"):
+		return "orphan-snapshot", "a crash after --force-new-cluster brings back the old member list"
+	}
+	return "", ""
+}

@@ -1,0 +1,142 @@
+package verify
+
+import (
+	"cmp"
+	"strings"
+	"testing"
+
+	"github.com/etcd-drill/etcd-drill/internal/ledger"
+)
+
+// startAt makes the members start at a revision below the restore point, at which they therefore cannot be read.
+func (w *world) startAt(revision int64) {
+	w.ev.Canary.Revision = revision + 1
+	for i := range w.members {
+		w.members[i].Revision = revision + 1
+		w.members[i].ReadAt = 0
+		w.members[i].history = nil
+		w.members[i].keyspace = nil
+	}
+}
+
+// listWith makes every member list m1 with this peer URL.
+func (w *world) listWith(peerURL string) {
+	w.ev.Source.State = &ledger.State{}
+	w.ev.Roster = []ledger.MemberSeat{{ID: 21, Name: "m1", PeerURLs: []string{"http://a:2380"}}}
+	for i := range w.members {
+		w.members[i].State = &ledger.State{Members: []ledger.MemberSeat{{ID: 21, Name: "m1", PeerURLs: []string{peerURL}}}}
+	}
+	backupOnly(w) // the ledger has leases, which these states lack
+}
+
+func (w *world) respondWith(members ...MemberStatus) { w.ev.Runbook.Note(members) }
+
+func (w *world) crashWith(log string) {
+	w.ev.Incidents = []Incident{{Kind: IncidentMemberExited, Findings: []Finding{ExitFinding("m2", log, false)}}}
+}
+
+// explanationCase is a broken recovery by a runbook.
+type explanationCase struct {
+	breakIt func(w *world)
+	want    Condition // empty for no explanation
+	says    string    // a part of the text or the next step
+	loses   bool      // more is lost than the writes after the restore point
+}
+
+func dataCases() map[string]explanationCase {
+	return map[string]explanationCase{
+		"empty":                 {func(w *world) { w.startAt(1) }, ConditionEmpty, "is empty", true},
+		"empty with the old ID": {func(w *world) { w.startAt(1); w.ev.Identity.OldCluster = 2 }, ConditionEmpty, "is empty", true},
+		"older backup":          {func(w *world) { w.startAt(7) }, ConditionOtherBackup, "restored at revision 7", true},
+		"filled while running": {func(w *world) {
+			w.startAt(1)
+			for i := range w.members {
+				w.members[i].Revision = 52
+			}
+		}, ConditionFilled, "50 revisions", true},
+		"no key in common": {func(w *world) {
+			for i := range w.members {
+				w.members[i].keyspace = []ledger.KeyValue{{Key: "other", Mod: 2, Create: 2, Version: 1}}
+			}
+		}, ConditionOtherBackup, "has none of the", true},
+		"one member from a newer backup": {func(w *world) { w.members[2].Revision += 19 }, ConditionMixed, "m3 is at", true},
+		"only one member is empty": {func(w *world) {
+			w.ev.Canary.Revision = 2
+			w.members[0].Revision = 2
+		}, ConditionMixed, "m1 is at revision 2", true},
+		"one key is missing": {func(w *world) { w.members[1].keyspace = w.members[1].keyspace[1:] }, ConditionChanged, "m2", true},
+		"default peer URL": {
+			func(w *world) { w.listWith(defaultPeerURL) }, ConditionMembership, "member update 15 --peer-urls http://a:2380", false,
+		},
+		"default peer URL, and nobody joins": {func(w *world) {
+			w.listWith(defaultPeerURL)
+			w.ev.Roster = nil
+			w.ev.Runbook.Missing = []string{"m3"}
+		}, ConditionMembership, "localhost:2380", false},
+		"wrong peer URL": {func(w *world) { w.listWith("http://b:2380") }, ConditionMembership, "the data is intact", false},
+		"wrong peer URL and a missing key": {func(w *world) {
+			w.listWith("http://b:2380")
+			w.members[1].keyspace = w.members[1].keyspace[1:]
+		}, ConditionChanged, "is missing", true},
+		"old token": {func(w *world) { w.ev.Identity.OldCluster = 2 }, ConditionReusedID, "--initial-cluster-token", false},
+	}
+}
+
+func memberCases() map[string]explanationCase {
+	const nilPointer = "panic: runtime error: invalid memory address or nil pointer dereference\n"
+	first := MemberStatus{Name: "m1", Cluster: 2, Member: 21, Leader: 21}
+	return map[string]explanationCase{
+		"survivor not stopped": {func(w *world) { w.ev.Runbook.StillOld = []string{"m3"} }, ConditionOldData, "not stopped on m3", true},
+		"files replaced":       {func(w *world) { w.ev.Runbook.Unlinked = []string{"m3"} }, ConditionOldData, "deleted database file", true},
+		"each member alone": {func(w *world) {
+			w.respondWith(first, MemberStatus{Name: "m2", Cluster: 3, Member: 22, Leader: 22})
+		}, ConditionSeparate, "its own leader", false},
+		"a token for each member": {func(w *world) {
+			w.respondWith(MemberStatus{Name: "m1", Cluster: 2}, MemberStatus{Name: "m2", Cluster: 3})
+		}, ConditionSeparate, "none of them has elected", false},
+		"one member on its old directory": {func(w *world) {
+			w.respondWith(first, MemberStatus{Name: "m2", Cluster: 1})
+		}, ConditionSeparate, "still in use on m2", false},
+		"member not started": {func(w *world) {
+			w.respondWith(first, MemberStatus{Name: "m2", Fault: "connection refused"})
+		}, ConditionMemberDown, "m2 (connection refused)", false},
+		"member fails to start": {func(w *world) {
+			w.respondWith(first, MemberStatus{Name: "m2", Fault: "connection refused", Log: []string{"m2.log: fatal: no WAL"}})
+		}, ConditionMemberDown, "fatal: no WAL", false},
+		"panic in a compaction": {func(w *world) {
+			w.crashWith(nilPointer + "backend.(*backend).ForceCommit\netcdserver.(*EtcdServer).Compact")
+		}, ConditionMemberDown, "removed-compacting.md", false},
+		"panic in a permission check": {func(w *world) {
+			w.crashWith(nilPointer + "backend.(*baseReadTx).UnsafeRange\nauth.(*authStore).isOpPermitted")
+		}, ConditionMemberDown, "auth-store-panic.md", false},
+		"unknown panic":          {breakIt: func(w *world) { w.crashWith(nilPointer + "lease.(*lessor).Grant") }},
+		"only the runbook fails": {breakIt: func(w *world) { w.ev.Runbook.ExitCode = 3 }},
+	}
+}
+
+func TestExplanation(t *testing.T) {
+	for _, cases := range []map[string]explanationCase{dataCases(), memberCases()} {
+		for name, c := range cases {
+			t.Run(name, func(t *testing.T) {
+				w := newWorld(seeded(3), ordinary)
+				w.ev.Runbook = &ExternalRecovery{Program: "restore.sh"}
+				c.breakIt(w)
+				v := judged(t, w)
+				got := cmp.Or(v.Explanation, &Explanation{})
+				if v.Outcome != Damaged || got.Condition != c.want || !strings.Contains(got.Text+got.Next, c.says) || (got.Loss != "") != c.loses {
+					t.Errorf("got %s with %+v, want a failure with condition %q, %q, and a further loss: %t", v.Outcome, got, c.want, c.says, c.loses)
+				}
+			})
+		}
+	}
+}
+
+func TestScenarioIsExplainedByItsFailedHistory(t *testing.T) {
+	passed := judged(t, newWorld(seeded(3), ordinary))
+	w := newWorld(seeded(3), ordinary)
+	w.startAt(7)
+	v := CombineHistories(Evidence{Scenario: &Scenario{LastSteps: []string{"step 3", "step 7"}}}, []Verdict{passed, judged(t, w)})
+	if passed.Explanation != nil || !v.Explanation.Is(ConditionOtherBackup) || !strings.HasPrefix(v.Explanation.Text, "after step 7: ") {
+		t.Errorf("got %+v and %+v, want only an older backup after step 7", passed.Explanation, v.Explanation)
+	}
+}
