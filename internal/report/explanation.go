@@ -50,17 +50,20 @@ func (r Report) splitFindings() (others, consequences []verify.Finding) {
 }
 
 // countByLabel summarizes findings, as in "missing data (50), not verified (2)".
-func countByLabel(findings []verify.Finding) string {
-	var kinds []verify.Kind
-	counts := map[verify.Kind]int{}
+func (r Report) countByLabel(findings []verify.Finding) string {
+	var labels []string
+	counts := map[string]int{}
 	for _, f := range findings {
-		if !slices.Contains(kinds, f.Kind) {
-			kinds = append(kinds, f.Kind)
+		label := findingLabel(f.Kind)
+		if r.explanation().Is(verify.ConditionMembership) && (f.Kind == verify.Changed || f.Kind == verify.Missing) {
+			label = "wrong member list" // it shares these kinds with the findings about data
 		}
-		counts[f.Kind]++
+		if !slices.Contains(labels, label) {
+			labels = append(labels, label)
+		}
+		counts[label]++
 	}
-	counted := mapSlice(kinds, func(kind verify.Kind) string { return fmt.Sprintf("%s (%d)", findingLabel(kind), counts[kind]) })
-	return strings.Join(counted, ", ")
+	return strings.Join(mapSlice(labels, func(label string) string { return fmt.Sprintf("%s (%d)", label, counts[label]) }), ", ")
 }
 
 // findingTable is a group of findings in the HTML report.
@@ -77,7 +80,7 @@ func (v view) FindingTables() (tables []findingTable) {
 		tables = append(tables, findingTable{Rows: others[:min(len(others), maxRows)]})
 	}
 	if len(consequences) > 0 {
-		tables = append(tables, findingTable{Folded: countByLabel(consequences), Rows: consequences[:min(len(consequences), maxRows)]})
+		tables = append(tables, findingTable{Folded: v.countByLabel(consequences), Rows: consequences[:min(len(consequences), maxRows)]})
 	}
 	return tables
 }

@@ -73,3 +73,10 @@ func TestConsequencesAreFolded(t *testing.T) {
 		t.Errorf("want the consequence counted in the text and folded in the page:\n%s\n%s", text.String(), folded)
 	}
 }
+
+func TestWrongMemberListIsNotChangedData(t *testing.T) {
+	got := strings.Join(explainedFailure(verify.ConditionMembership, "").findingLines(), "\n")
+	if !strings.Contains(got, "wrong member list (1)") || strings.Contains(got, "changed data") {
+		t.Errorf("got %q, want a wrong member list and no changed data", got)
+	}
+}
