@@ -51,7 +51,9 @@ func (c circumstances) mustLoseQuorum() bool {
 	if o == nil {
 		return false
 	}
-	return o.Target.CostsQuorum(o.cluster.Size()) && !o.Traits().Bearable || c.route.NeedsSource() && !o.isFromSteps()
+	costsQuorum := o.Target.CostsQuorum(o.cluster.Size()) && !o.Traits().Bearable
+	isRehearsedRestore := c.route.NeedsSource() && !o.isFromSteps()
+	return costsQuorum || isRehearsedRestore
 }
 
 // addTo adds the outage and the demands to the evidence, and waives the check of an outage that is not demanded.

@@ -111,7 +111,8 @@ func (e *engine) excludeFromRecovery(length time.Duration) {
 // endsUnobservedLoss reports whether an elementary step heals a loss of quorum that must be observed first, as every recovery in a
 // rehearsal does. The observation takes seconds, so it must not prolong an outage whose length the scenario has specified.
 func (e *engine) endsUnobservedLoss(step scenario.Step) bool {
-	if step.Verb != scenario.Heal || e.loss == nil || e.loss.proof.Lost || e.loss.isTimed {
+	needsObservation := e.loss != nil && !e.loss.proof.Lost && !e.loss.isTimed
+	if step.Verb != scenario.Heal || !needsObservation {
 		return false
 	}
 	healed := e.state.Clone()

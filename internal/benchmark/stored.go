@@ -21,7 +21,8 @@ func Load(folder artifacts.Folder) (report.Benchmark, error) {
 		return stored, err
 	}
 	hasInventory := stored.Inventory != nil
-	if !hasInventory && stored.Failure == "" && !(hasWholeRounds(stored) && hasSameStatistics(stored, Analyze(stored))) {
+	finishedWithoutInventory := !hasInventory && stored.Failure == ""
+	if finishedWithoutInventory && !(hasWholeRounds(stored) && hasSameStatistics(stored, Analyze(stored))) {
 		stored.Failure = "bench.json is incomplete: its samples do not match its rounds or its statistics"
 	}
 	return Analyze(stored), nil

@@ -65,7 +65,7 @@ func summarizeScenarios(runs []RunSummary) (summaries []KindSummary) {
 	return summaries
 }
 
-// runsOfScenario returns the runs of the named scenario or, for "", those of no named scenario.
+// runsOfScenario returns the runs of the named scenario or, for "", the runs without a scenario name.
 func runsOfScenario(runs []RunSummary, name string) []RunSummary {
 	return slices.DeleteFunc(slices.Clone(runs), func(run RunSummary) bool { return run.Scenario != name })
 }

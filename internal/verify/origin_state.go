@@ -114,7 +114,7 @@ func (j *judge) checkOriginLeases(m Member) (gaps []string, err error) {
 }
 
 // restoredLeases returns an item for each of the member's keys that had a lease in the old cluster, sorted by that lease. If the reference
-// is a member, its keys' leases are compared with the ledger, so they stand in for the old cluster's.
+// is a member, its keys' leases are compared with the ledger, so they represent the old cluster's.
 func (j *judge) restoredLeases(m Member) (ledger.Stream[restoredLease], error) {
 	sorter := ledger.NewSorter(func(a, b restoredLease) int { return cmp.Compare(a.Old, b.Old) }, j.out.Scratch)
 	keys := ledger.NewCursor(inOrder(m.Keyspace, byKey, "keyspace of member "+m.Name))
