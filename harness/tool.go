@@ -22,7 +22,7 @@ type Tool struct {
 	Env []string
 	// Connect sets ETCDCTL_ENDPOINTS to the client URL of the node, which must be running.
 	Connect bool
-	// Dir is a local directory without subdirectories. The tool's working directory contains its files.
+	// Dir is a local directory without subdirectories. The tool's working directory contains its files. Do not use it while the tool runs.
 	Dir string
 	// File is the name of a file that the tool may create or change. Afterward, Dir contains the result.
 	File string

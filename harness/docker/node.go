@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/containerd/errdefs"
-	"github.com/moby/moby/api/types/mount"
 	"github.com/moby/moby/client"
 	"github.com/testcontainers/testcontainers-go"
 
@@ -56,7 +55,7 @@ func (n *node) Start(ctx context.Context) error {
 		created, err := n.site.create(ctx, containerSpec{
 			name:     n.site.name(n.spec.Name),
 			labels:   n.site.labels(map[string]string{labelNode: n.spec.Name}),
-			mounts:   []mount.Mount{n.memberMount()},
+			mounts:   append(n.site.execMounts(), n.memberMount()),
 			args:     n.spec.Args,
 			env:      assertions.Environment(n.site.runtime.cfg.Assertions, n.spec.Args),
 			image:    n.image,

@@ -30,8 +30,9 @@ func (s *site) openStorage(ctx context.Context, sharing Sharing) (err error) {
 		}
 		s.runtime.cfg.Log.Info("using volumes because the container engine cannot bind-mount local directories", "reason", err)
 		s.bindRoot = nil
+		return nil
 	}
-	return nil
+	return os.MkdirAll(s.execDir(), 0o700)
 }
 
 // probeSharing verifies that the engine can access the disk directory, by writing a random token there and reading it back through a

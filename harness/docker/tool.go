@@ -24,14 +24,28 @@ const toolDir = "/work"
 
 var _ harness.ToolRunner = (*node)(nil)
 
-// RunTool implements harness.ToolRunner. The tool runs in a new container from the node's image. To connect to the node, that container
-// shares the node's network namespace.
-func (n *node) RunTool(ctx context.Context, tool harness.Tool) (err error) {
+// RunTool implements harness.ToolRunner. A tool that connects to the node runs in the node's container if it can, because creating a
+// container would add to the recovery time.
+func (n *node) RunTool(ctx context.Context, tool harness.Tool) error {
 	s := n.site
 	if err := s.Enter(); err != nil {
 		return err
 	}
 	defer s.Leave()
+	if tool.Connect && s.bindRoot != nil {
+		err := n.execTool(ctx, tool)
+		if !errors.Is(err, errNotExecuted) {
+			return err
+		}
+		s.runtime.cfg.Log.Debug("running a tool in a new container", "tool", tool.Program, "reason", err)
+	}
+	return n.runInNewContainer(ctx, tool)
+}
+
+// runInNewContainer runs a tool in a new container from the node's image. To connect to the node, that container shares the node's network
+// namespace.
+func (n *node) runInNewContainer(ctx context.Context, tool harness.Tool) (err error) {
+	s := n.site
 	config, host, err := n.toolContainer(ctx, tool)
 	if err != nil {
 		return err
@@ -65,7 +79,7 @@ func (n *node) toolContainer(ctx context.Context, tool harness.Tool) (*container
 		Image:           n.image,
 		Entrypoint:      []string{tool.Program},
 		Cmd:             tool.Args,
-		Env:             slices.Clone(tool.Env),
+		Env:             n.toolEnv(tool),
 		WorkingDir:      toolDir,
 		User:            n.site.user(),
 		Labels:          n.site.labels(),
@@ -83,10 +97,17 @@ func (n *node) toolContainer(ctx context.Context, tool harness.Tool) (*container
 	if err != nil {
 		return nil, nil, err
 	}
-	scheme, _, _ := strings.Cut(harness.ListenURLs(n.spec.Args).Client, "://")
-	config.Env = append(config.Env, "ETCDCTL_ENDPOINTS="+scheme+"://127.0.0.1:"+clientPort)
 	host.NetworkMode, err = n.site.runtime.networkOf(ctx, id)
 	return config, host, err
+}
+
+// toolEnv returns a tool's environment variables.
+func (n *node) toolEnv(tool harness.Tool) []string {
+	if !tool.Connect {
+		return tool.Env
+	}
+	scheme, _, _ := strings.Cut(harness.ListenURLs(n.spec.Args).Client, "://")
+	return append(slices.Clone(tool.Env), "ETCDCTL_ENDPOINTS="+scheme+"://127.0.0.1:"+clientPort)
 }
 
 // copyToolFiles copies the files in a local directory to the working directory of a tool's container.

@@ -25,7 +25,7 @@ func Versions(ctx context.Context, cluster *harness.Cluster, requested string) [
 			request := await.Request{Name: "the version of " + m.Name(), Patience: versionPatience}
 			health, err := await.Get(ctx, request, func(ctx context.Context) (harness.Health, error) {
 				health, err := m.Health(ctx)
-				if err != nil && hasExited(ctx, m) {
+				if err != nil && HasExited(ctx, m) {
 					err = await.Permanent(err)
 				}
 				return health, err
@@ -41,8 +41,8 @@ func Versions(ctx context.Context, cluster *harness.Cluster, requested string) [
 	return versions
 }
 
-// hasExited reports whether the member's process is known to have exited.
-func hasExited(ctx context.Context, m *harness.Member) bool {
+// HasExited reports whether the member's process is known to have exited.
+func HasExited(ctx context.Context, m *harness.Member) bool {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	_, err := m.Wait(ctx)

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/collect"
 	"github.com/etcd-drill/etcd-drill/internal/sys/exitcause"
 )
 
@@ -137,7 +138,11 @@ func (r Runner) run(ctx context.Context, command string, tool harness.Tool, time
 		return "", fmt.Errorf("run `%s`: %w: %w", command, harness.ErrRuntime, err)
 	}
 	reason := failureLine(output.String())
-	if cause := cmp.Or(exitcause.Cause(exit.Code, reason), exitcause.Limit(output.String())); cause != "" {
+	cause := exitcause.Cause(exit.Code, reason)
+	if cause != "" && tool.Connect && collect.HasExited(ctx, r.Member) {
+		cause = "" // a tool in the member's container is killed when the member exits
+	}
+	if cause = cmp.Or(cause, exitcause.Limit(output.String())); cause != "" {
 		return "", fmt.Errorf("`%s` could not run because the test machine failed (%s): %w", command, cause, err)
 	}
 	return "", &Error{Command: command, Problem: strings.TrimSuffix(exit.Error()+": "+reason, ": "), Transient: true}
