@@ -1,5 +1,6 @@
 # Looks for bugs in etcd for 10 minutes in each of four pods. Every pod runs its shard of the rehearsals, with the members as processes in
 # the pod, so it needs no permissions. To test your own build, add it to the image and pass --etcd=DIRECTORY.
+# A finding's evidence is lost when its pod exits. To keep it, mount a volume that user 65532 can write to, and pass --out=PATH/$(INDEX).
 #
 #   kubectl apply -n etcd-drill -f rehearse.yaml
 #   kubectl logs -n etcd-drill -l job-name=etcd-drill-rehearse --tail=-1 --prefix
