@@ -15,7 +15,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/faults"
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/harness/faultydisk"
-	"github.com/etcd-drill/etcd-drill/internal/act/request"
+	"github.com/etcd-drill/etcd-drill/internal/collect"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/sys/etcdtest"
 	"github.com/etcd-drill/etcd-drill/recovery"
@@ -124,7 +124,7 @@ func (o omission) check(t *testing.T, runtime *ignoringRuntime, cluster *harness
 	defer runtime.ignored.Store(nil)
 	requireNoError(t, injury.Hit(ctx, v))
 	if o.delay > 0 { // the shorter delay must have an effect
-		requireNoError(t, request.Tick(ctx, v.Member, 2, 0))
+		requireNoError(t, collect.Tick(ctx, v.Member, 2, 0))
 	}
 	if o.waits {
 		var cancel context.CancelFunc

@@ -10,7 +10,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/faults"
 	"github.com/etcd-drill/etcd-drill/harness"
-	"github.com/etcd-drill/etcd-drill/internal/act/request"
+	"github.com/etcd-drill/etcd-drill/internal/collect"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
@@ -36,7 +36,7 @@ func tickFor(ctx context.Context, traits faults.Traits, members []*harness.Membe
 	for _, m := range members {
 		wg.Go(func() {
 			for ctx.Err() == nil {
-				_ = request.Tick(ctx, m, math.MaxInt, pause) // the fault may block or fail them
+				_ = collect.Tick(ctx, m, math.MaxUint64, pause) // the fault may block or fail them
 				await.Sleep(ctx, tickInterval)
 			}
 		})
@@ -63,7 +63,7 @@ func (d *Drill) nudge(ctx context.Context, members ...*harness.Member) (stop fun
 	for _, m := range members {
 		wg.Go(func() {
 			for await.Pause(ctx, nudgeInterval) == nil {
-				_ = request.Tick(ctx, m, 1, 0) // the caller's wait reports a cluster that does not work
+				_ = collect.Tick(ctx, m, 1, 0) // the caller's wait reports a cluster that does not work
 			}
 		})
 	}

@@ -3,6 +3,7 @@ package collect
 import (
 	"context"
 	"errors"
+	"time"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -53,17 +54,28 @@ func AdvanceLog(ctx context.Context, m *harness.Member, index uint64) error {
 	}
 	group, ctx := errgroup.WithContext(ctx)
 	for range senders {
-		remaining := (index-health.Applied)/senders + 1
-		group.Go(func() error {
-			return Send(ctx, m, "response", func(ctx context.Context, client *clientv3.Client) error {
-				for ; remaining > 0; remaining-- {
-					if err := DeleteNothing(ctx, client); err != nil {
-						return err
-					}
-				}
-				return nil
-			})
-		})
+		group.Go(func() error { return Tick(ctx, m, (index-health.Applied)/senders+1, 0) })
 	}
 	return group.Wait()
+}
+
+// Tick commits n Raft entries that change no key, one after the other and with a pause after each.
+func Tick(ctx context.Context, via *harness.Member, n uint64, pause time.Duration) error {
+	client, err := Dial(ctx, via)
+	if err != nil {
+		return err
+	}
+	defer client.Close() //nolint:errcheck // no requests are in flight
+	return tick(ctx, client, Request(via, "response"), n, pause)
+}
+
+// tick applies the request's time limits to each entry, because a slow cluster can need much longer for all of them.
+func tick(ctx context.Context, client *clientv3.Client, request await.Request, n uint64, pause time.Duration) error {
+	for range n {
+		if err := await.Retry(ctx, request, func(ctx context.Context) error { return DeleteNothing(ctx, client) }); err != nil {
+			return err
+		}
+		await.Sleep(ctx, pause)
+	}
+	return nil
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
@@ -15,7 +14,6 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/collect"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/internal/load"
-	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
 // clusterFacts are the effects of the requests that no fault interrupts, which are therefore certain.
@@ -155,7 +153,7 @@ const maxInflightMessages = 512
 // leader's log. isConnected says whether such a member's connections may still be open.
 func FillLog(ctx context.Context, leader *harness.Member, logEntries uint64, isConnected bool) error {
 	if isConnected {
-		if err := Tick(ctx, leader, maxInflightMessages, 0); err != nil {
+		if err := collect.Tick(ctx, leader, maxInflightMessages, 0); err != nil {
 			return err
 		}
 	}
@@ -164,17 +162,4 @@ func FillLog(ctx context.Context, leader *harness.Member, logEntries uint64, isC
 		return err
 	}
 	return collect.AdvanceLog(ctx, leader, health.Applied+logEntries)
-}
-
-// Tick commits n entries that change nothing, one after the other and with a pause after each.
-func Tick(ctx context.Context, via *harness.Member, n int, pause time.Duration) error {
-	return collect.Send(ctx, via, "response", func(ctx context.Context, client *clientv3.Client) error {
-		for ; n > 0; n-- {
-			if err := collect.DeleteNothing(ctx, client); err != nil {
-				return err
-			}
-			await.Sleep(ctx, pause)
-		}
-		return nil
-	})
 }
