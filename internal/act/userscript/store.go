@@ -34,6 +34,7 @@ func stateOf(path string, info fs.FileInfo) (FileState, error) {
 	if errors.Is(err, fs.ErrPermission) {
 		return state, nil
 	}
+	state.size = int64(len(data)) // a backup tool may have appended to the file since info was read
 	state.digest = sha256.Sum256(data)
 	state.plainDigest = sha256.Sum256(decompressed(data))
 	return state, err

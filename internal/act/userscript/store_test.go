@@ -6,6 +6,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/etcd-drill/etcd-drill/internal/sys/glob"
@@ -113,5 +114,33 @@ func TestDamageFindsTheLatestBackupAmongOtherNewFiles(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestDamageSparesEarlierIncrementsThatGrowWhileTheyAreRead(t *testing.T) {
+	const increment = "w01 s000001 value\n"
+	dir := t.TempDir()
+	path := filepath.Join(dir, "1.changes")
+	growTo := func(count int) {
+		if err := os.WriteFile(path, []byte(strings.Repeat(increment, count)), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	growTo(1)
+	info, err := os.Stat(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	growTo(2)
+	state, err := stateOf(path, info)
+	if err := errors.Join(err, os.WriteFile(filepath.Join(dir, "2.db"), []byte("12345"), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	growTo(3)
+	if damaged, err := Store(dir).Damage(map[string]FileState{path: state}); damaged != 1 || err != nil {
+		t.Errorf("got %d corrupted files, %v, want 1", damaged, err)
+	}
+	if got, err := os.ReadFile(path); err != nil || string(got) != strings.Repeat(increment, 3) {
+		t.Errorf("the earlier increments are %q, %v, want them unchanged", got, err)
 	}
 }
