@@ -52,13 +52,13 @@ func (r *Runtime) joinNetwork(ctx context.Context, networkID string) bool {
 
 // disconnectAll disconnects all containers from a network, including those that were added by joinNetwork. It ignores a network or
 // container that no longer exists, because a caller would take a NotFound error to mean that the network has been removed.
-func (r *Runtime) disconnectAll(ctx context.Context, networkID string) error {
+func (r *Runtime) disconnectAll(ctx context.Context, networkID string) (wasEmpty bool, err error) {
 	inspected, err := r.engine.NetworkInspect(ctx, networkID, client.NetworkInspectOptions{})
 	if isNotFound(err) {
-		return nil
+		return false, nil
 	}
 	if err != nil {
-		return err
+		return false, err
 	}
 	var errs []error
 	for id := range inspected.Network.Containers {
@@ -67,5 +67,5 @@ func (r *Runtime) disconnectAll(ctx context.Context, networkID string) error {
 			errs = append(errs, err)
 		}
 	}
-	return errors.Join(errs...)
+	return len(inspected.Network.Containers) == 0, errors.Join(errs...)
 }

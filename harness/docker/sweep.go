@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -28,20 +29,36 @@ const (
 // cleanupTimeout limits the removal of a run's resources. An overloaded engine needs several seconds for each container.
 const cleanupTimeout = 90 * time.Second
 
+// errStuckNetwork means that the engine refuses to remove a network without containers. Docker can miscount a network's endpoints
+// (moby/moby#42119), and recounts them when it starts (moby/libnetwork#1024).
+var errStuckNetwork = errors.New("no container is attached to the network")
+
+// stuckNetworkTimeout limits the retries if only such a network remains. Every later run tries to remove it too, and waits this long.
+const stuckNetworkTimeout = 5 * time.Second
+
 // remove removes the resources that have the run's label and returns their number. It retries, because the engine briefly refuses to remove
 // a resource that another request is removing, or a network whose last container is still stopping.
 func (r *Runtime) remove(ctx context.Context, runID string, scope removalScope) (int, error) {
 	var removed atomic.Int64
 	filters := client.Filters{}.Add("label", labelRun+"="+runID)
 	condition := await.Condition{Name: "cleanup of run " + runID, Interval: 100 * time.Millisecond, Timeout: cleanupTimeout}
+	var stuckSince time.Time
 	err := await.Until(ctx, condition, func(ctx context.Context) error {
 		var errs []error
 		for _, kind := range r.resourceKinds(filters, scope) {
 			errs = append(errs, kind.removeAll(ctx, &removed))
 		}
 		err := errors.Join(errs...)
-		if client.IsErrConnectionFailed(err) {
+		hasOtherError := slices.ContainsFunc(errs, func(err error) bool { return err != nil && !errors.Is(err, errStuckNetwork) })
+		switch {
+		case client.IsErrConnectionFailed(err):
 			return await.Permanent(err)
+		case err == nil || hasOtherError:
+			stuckSince = time.Time{}
+		case stuckSince.IsZero():
+			stuckSince = time.Now()
+		case time.Since(stuckSince) > stuckNetworkTimeout:
+			return await.Permanent(fmt.Errorf("%w. Restart the container engine, and then run `etcd-drill clean`", err))
 		}
 		return err
 	})
@@ -153,11 +170,16 @@ func (r *Runtime) networks(filters client.Filters) resourceKind {
 			return items, err
 		},
 		remove: func(ctx context.Context, item resource) error {
-			if _, err := r.engine.NetworkRemove(ctx, item.id, client.NetworkRemoveOptions{}); err != nil {
-				// A network cannot be removed while containers are attached to it. Disconnect them, so that the next attempt succeeds.
-				return errors.Join(err, r.disconnectAll(ctx, item.id))
+			_, err := r.engine.NetworkRemove(ctx, item.id, client.NetworkRemoveOptions{})
+			if err == nil {
+				return nil
 			}
-			return nil
+			// A network cannot be removed while containers are attached to it. Disconnect them, so that the next attempt succeeds.
+			wasEmpty, disconnectErr := r.disconnectAll(ctx, item.id)
+			if wasEmpty && errdefs.IsPermissionDenied(err) {
+				return fmt.Errorf("%w, but %w", err, errStuckNetwork)
+			}
+			return errors.Join(err, disconnectErr)
 		},
 	}
 }
