@@ -189,3 +189,18 @@ func TestCleanWithProcessRuntimeRemovesDeadContainerRun(t *testing.T) {
 		t.Error("the run was not removed")
 	}
 }
+
+func TestCleanDoesNotDenyARunThatItCannotRemove(t *testing.T) {
+	engine := (&fakeEngine{os: runtime.GOOS}).start(t)
+	stateDir := t.TempDir()
+	id := harness.NewRunID()
+	record := fmt.Appendf(nil, `{"run": %q, "runtime": "docker", "engine": {"id": "other", "host": "unix:///other.sock"}}`+"\n", id)
+	if err := os.WriteFile(filepath.Join(stateDir, id+".jsonl"), record, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	clean := engine.command(t, "clean")
+	clean.Env = append(clean.Env, "ETCD_DRILL_STATE_DIR="+stateDir)
+	if output := requireExit(t, clean, exitNoVerdict); strings.Contains(output, "nothing to clean") || !strings.Contains(output, id) {
+		t.Errorf("got %q, want only an error about run %s", output, id)
+	}
+}
