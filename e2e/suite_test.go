@@ -79,6 +79,15 @@ var _ = SynchronizedBeforeSuite(func() []byte {
 	Expect(err).NotTo(HaveOccurred())
 })
 
+// Remove each spec's files after its other cleanups. Together, the long specs write tens of gigabytes.
+var _ = BeforeEach(OncePerOrdered, func() {
+	DeferCleanup(func() {
+		for _, entry := range must(os.ReadDir(suite.temp)) {
+			_ = os.RemoveAll(filepath.Join(suite.temp, entry.Name())) // the suite's cleanup tries again, and reports the error
+		}
+	})
+})
+
 func openRuntime(ctx context.Context, choice host.Choice) (host.Chosen, error) {
 	return host.Open(ctx, host.Config{
 		Choice: choice, Etcd: etcdOn(choice), Linked: linked(), CacheDir: must(userdir.Cache()),
@@ -118,7 +127,7 @@ func worker() offline.Worker {
 	return offline.Worker{Path: suite.program, Args: []string{"__worker"}}
 }
 
-// tempPath returns a new path that does not exist yet. It is removed when the suite ends.
+// tempPath returns a new path that does not exist yet. It is removed when the spec or its ordered container ends.
 func tempPath(name string) string {
 	GinkgoHelper()
 	parent, err := os.MkdirTemp(suite.temp, "")
