@@ -20,7 +20,8 @@ var _ = Describe("the built-in suite", Label("etcd", "scenario"), func() {
 		Expect(string(must(os.ReadFile(artifacts.Folder(p.out).EtcdLog("m1"))))).To(ContainSubstring("verification of persisted state"))
 	})
 
-	It("passes, and brings the members into the states that its files describe", Label("full"), func(ctx SpecContext) {
+	// Next to other specs, the files run one at a time, which can take longer than specTimeout.
+	It("passes, and brings the members into the states that its files describe", Label("full"), Serial, func(ctx SpecContext) {
 		p := processUser().run("rehearse", "--scenario", "builtin", "-w", "json")
 		p.expectExit(ctx, 0)
 		p.expectNothingLeft(ctx)

@@ -29,7 +29,7 @@ var suite struct {
 	preview Report // all specs, whether or not they are selected
 }
 
-// specTimeout aborts a hanging spec. On an idle machine, the slowest spec takes a tenth of this time.
+// specTimeout aborts a hanging spec. On an idle machine, the slowest spec takes about a third of this time.
 const specTimeout = 15 * time.Minute
 
 const envEtcd = "ETCD_DRILL_ETCD"
