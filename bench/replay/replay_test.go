@@ -2,6 +2,7 @@
 package replay_test
 
 import (
+	"bytes"
 	"flag"
 	"fmt"
 	"os"
@@ -70,13 +71,17 @@ func BenchmarkMemory(b *testing.B) {
 
 // peakMemory runs a command, and samples the memory of its process tree ten times per second.
 func peakMemory(b *testing.B, command *exec.Cmd) (peak float64) {
+	var stderr bytes.Buffer
+	command.Stderr = &stderr
 	check(b, command.Start())
 	exited := make(chan error)
 	go func() { exited <- command.Wait() }()
 	for tick := time.Tick(100 * time.Millisecond); ; {
 		select {
 		case err := <-exited:
-			check(b, err)
+			if err != nil {
+				b.Fatalf("run %v: %v\n%s%v", command.Args, err, &stderr, command.Stdout)
+			}
 			if peak == 0 {
 				b.Fatal("could not read the memory use")
 			}

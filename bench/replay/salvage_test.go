@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/dustin/go-humanize"
+	bolt "go.etcd.io/bbolt"
 	"golang.org/x/sys/unix"
 
 	"github.com/etcd-drill/etcd-drill/internal/etcdfile/dbpages"
@@ -20,6 +21,7 @@ import (
 func BenchmarkCorruptDatabase(b *testing.B) {
 	m := newAgedMember(b)
 	path := filepath.Join(m.dir, "data/member/snap/db")
+	rewriteLastRecord(b, path)
 	offset, intact, corrupt := subtreeAsRoot(b, path)
 	var seconds [2]float64
 	var peak float64
@@ -69,6 +71,18 @@ func newAgedMember(b *testing.B) *member {
 		check(b, os.Remove(file))
 	}
 	return m
+}
+
+// rewriteLastRecord leaves the previous root of the bucket "key" in a free page, as in a member that loses power during a write. In a
+// member that was shut down, the final commits may have reused every such page, and nothing then proves that the older keys are complete.
+func rewriteLastRecord(b *testing.B, path string) {
+	db, err := bolt.Open(path, 0o600, &bolt.Options{NoFreelistSync: true})
+	check(b, err)
+	check(b, db.Update(func(tx *bolt.Tx) error {
+		bucket := tx.Bucket([]byte("key"))
+		return bucket.Put(bucket.Cursor().Last())
+	}))
+	check(b, db.Close())
 }
 
 // subtreeAsRoot returns the root page of the bucket "key", and a page that a lost write can leave there: its last child.
