@@ -55,7 +55,7 @@ func measure(ctx context.Context, binary, parent string, r row) (m measurement, 
 	cmd.Stderr = &stderr
 	unix.Sync() // so that the check does not wait for earlier writes
 	if m.elapsed, m.peak, err = runAndSample(cmd, dir); err != nil {
-		return m, fmt.Errorf("run %s: %w\n%s", cmd, err, &stderr)
+		return m, fmt.Errorf("run %s: %w\n%s%s", cmd, err, &stderr, &stdout) // the result has the reason
 	}
 	var summary report.Summary
 	if err := json.Unmarshal(stdout.Bytes(), &summary); err != nil {
