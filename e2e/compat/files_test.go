@@ -25,6 +25,7 @@ const (
 	release060 = "testdata/2a7829e9"
 	release070 = "testdata/65e0019c"
 	release080 = "testdata/f6d0a690"
+	release090 = "testdata/c9c376e5"
 )
 
 // openBackups extracts and opens a release's backup directory.
@@ -92,14 +93,17 @@ func TestReleasedJSONFieldsRemain(t *testing.T) {
 	}
 	expectFieldsRemain[diagnose.Diagnosis](t, filepath.Join(release070, "diagnose-files.json"))
 	expectFieldsRemain[report.Benchmark](t, filepath.Join(release080, "bench/bench.json"))
+	expectFieldsRemain[report.Benchmark](t, filepath.Join(release090, "bench/bench.json"))
 }
 
 func TestReleasedBenchmarkKeepsItsResult(t *testing.T) {
 	g := NewWithT(t)
-	stored, err := benchmark.Load(artifacts.Folder(filepath.Join(release080, "bench")))
-	g.Expect(err).NotTo(HaveOccurred())
-	g.Expect(stored.Result()).To(Equal(report.Passed))
-	g.Expect(stored.Configurations).To(And(HaveLen(3), HaveEach(HaveField("Samples", HaveLen(3)))))
+	for release, configurations := range map[string]int{release080: 3, release090: 1} {
+		stored, err := benchmark.Load(artifacts.Folder(filepath.Join(release, "bench")))
+		g.Expect(err).NotTo(HaveOccurred())
+		g.Expect(stored.Result()).To(Equal(report.Passed), release)
+		g.Expect(stored.Configurations).To(And(HaveLen(configurations), HaveEach(HaveField("Samples", HaveLen(3)))), release)
+	}
 }
 
 // expectFieldsRemain checks that a released document keeps every value when it is decoded into a T and encoded again.

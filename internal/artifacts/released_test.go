@@ -62,6 +62,17 @@ func TestReleasedRunsKeepTheirVerdicts(t *testing.T) {
 			"refused":         report.Failed,
 			"scenario-failed": report.Failed,
 		},
+		"c9c376e5": {
+			"passed":          report.Passed,
+			"own":             report.Passed,
+			"failover":        report.Passed,
+			"scenario":        report.Passed,
+			"scenario-quota":  report.Passed,
+			"scenario-app":    report.Passed,
+			"protocol":        report.Passed,
+			"refused":         report.Failed,
+			"scenario-failed": report.Failed,
+		},
 	} {
 		dir := extract(t, release)
 		for run, want := range runs {
