@@ -35,6 +35,27 @@ func TestWorkflowsPinTheirRunners(t *testing.T) {
 	}
 }
 
+// Go 1.20 accepts flags only after the subcommand, and cannot read the main module's go.mod, which make and the scripts in .ci need.
+func TestStepsWithTheFixturesGoWorkWithIt(t *testing.T) {
+	paths, _ := filepath.Glob(".github/workflows/*.yml") // the pattern is valid
+	steps := 0
+	for _, path := range paths {
+		for _, job := range regexp.MustCompile(`(?m)^  \S+:$`).Split(readText(t, path), -1) {
+			_, after, _ := strings.Cut(job, "go-version-file: fixture/go.mod")
+			after, _, _ = strings.Cut(after, "actions/setup-go")
+			for _, step := range regexp.MustCompile(`\brun: (.*)`).FindAllStringSubmatch(after, -1) {
+				steps++
+				if !regexp.MustCompile(`^go [a-z]+ -C fixture `).MatchString(step[1]) {
+					t.Errorf("%s runs %q with Go 1.%d, want go SUBCOMMAND -C fixture", path, step[1], fixtureMinor)
+				}
+			}
+		}
+	}
+	if steps == 0 {
+		t.Errorf("no workflow tests the fixture module with Go 1.%d", fixtureMinor)
+	}
+}
+
 // TestSuitesHideTheCIJob runs .ci/suites in a copy, with a script in place of go that prints its environment.
 func TestSuitesHideTheCIJob(t *testing.T) {
 	dir := t.TempDir()
