@@ -49,24 +49,30 @@ func (s singleNodeSite) NewNode(context.Context, harness.NodeSpec) (harness.Node
 	return s.node, nil
 }
 
+// victimOn returns the only member of a cluster that runs on the node.
+func victimOn(t *testing.T, node harness.Node) Victim {
+	t.Helper()
+	site := singleNodeSite{node: node}
+	layout, err := harness.NewLayout(site, 1, "token")
+	if err != nil {
+		t.Fatal(err)
+	}
+	cluster, err := harness.Prepare(t.Context(), site, harness.ClusterSpec{Layout: layout})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return Victim{Member: cluster.Members()[0]}
+}
+
 func TestHealRestartsOnlyVictimsThatWereExpectedToExit(t *testing.T) {
 	for _, injury := range []Injury{partitionFault{}, lossyNetworkFault{}} {
 		for _, expected := range []bool{false, true} {
 			node := new(exitedNode)
-			site := singleNodeSite{node: node}
-			layout, err := harness.NewLayout(site, 1, "token")
-			if err != nil {
-				t.Fatal(err)
-			}
-			cluster, err := harness.Prepare(t.Context(), site, harness.ClusterSpec{Layout: layout})
-			if err != nil {
-				t.Fatal(err)
-			}
-			victim := Victim{Member: cluster.Members()[0]}
+			victim := victimOn(t, node)
 			if expected {
 				victim.ExpectEnd()
 			}
-			err = injury.Heal(t.Context(), victim)
+			err := injury.Heal(t.Context(), victim)
 			if restarted := node.starts > 0; err != nil || restarted != expected {
 				t.Errorf("%s, exit expected: %t: got %v, restarted: %t", injury.Traits().Name, expected, err, restarted)
 			}

@@ -3,6 +3,7 @@ package harness
 import (
 	"context"
 	"errors"
+	"math"
 )
 
 // Cut drops all packets that the member receives from the members in from or sends to the members in to. It replaces the previous rules, so
@@ -16,9 +17,14 @@ func (m *Member) LosePackets(ctx context.Context, percent int, from, to []*Membe
 	return m.cut(ctx, "inject packet loss on", Cut{From: nodesOf(from), To: nodesOf(to), Percent: percent})
 }
 
-// LosePacketShare is like LosePackets, but takes a share between 0 and 1.
+// LosePacketShare is like LosePackets, but takes a share between 0 and 1. A runtime that does not know Cut.Share drops the nearest whole
+// percentage. A share between the extremes never becomes 0 or 100 percent, both of which mean all packets.
 func (m *Member) LosePacketShare(ctx context.Context, share float64, from, to []*Member) error {
-	return m.cut(ctx, "inject packet loss on", Cut{From: nodesOf(from), To: nodesOf(to), Share: share})
+	percent := int(math.Round(100 * share))
+	if share > 0 && share < 1 {
+		percent = min(max(percent, 1), 99)
+	}
+	return m.cut(ctx, "inject packet loss on", Cut{From: nodesOf(from), To: nodesOf(to), Percent: percent, Share: share})
 }
 
 func (m *Member) cut(ctx context.Context, verb string, c Cut) error {
