@@ -12,6 +12,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/scenario"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+	"github.com/etcd-drill/etcd-drill/internal/sys/election"
 )
 
 // injection is a fault that steps have injected.
@@ -178,7 +179,7 @@ func (f *fixture) observeQuorum(ctx context.Context, traits faults.Traits) (faul
 	observeCtx := ctx
 	if traits.Degrades() {
 		var cancel context.CancelFunc
-		observeCtx, cancel = context.WithTimeout(ctx, intermittentAfter)
+		observeCtx, cancel = context.WithTimeout(ctx, election.Allow(intermittentAfter, f.drill.electionTimeout()))
 		defer cancel()
 	}
 	proof, err := faults.ObserveQuorum(observeCtx, e.cluster, e.state.Responding(), e.state.Degraded())

@@ -13,6 +13,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/act/readiness"
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/collect"
+	"github.com/etcd-drill/etcd-drill/internal/sys/election"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
@@ -120,6 +121,9 @@ func (d *Drill) judge(evidence verify.Evidence, workloadLedger Ledger) (_ verify
 	started := d.events.At(EventStarted)
 	if elected := d.events.At(EventElected); !started.IsZero() && elected.After(started) {
 		evidence.Leaderless = elected.Sub(started)
+	}
+	if timeout := d.electionTimeout(); timeout > election.DefaultTimeout {
+		evidence.ElectionTimeout = timeout
 	}
 	if evidence.Runbook != nil {
 		evidence.CrashTestSkipped = "etcd-drill did not start the members, so it did not put them under load or kill them"

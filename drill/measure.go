@@ -8,6 +8,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/internal/scenario"
+	"github.com/etcd-drill/etcd-drill/internal/sys/election"
 )
 
 // This file measures what the workload's clients experience: gaps in writes, latency, failures and elections.
@@ -29,7 +30,7 @@ func (l *Load) stopMeasuring(ctx context.Context) {
 // short. The workload may be nil.
 func (l *Load) awaitFailover(ctx context.Context) {
 	if l != nil && l.meter != nil {
-		l.meter.AwaitAvailable(ctx, failoverTimeout)
+		l.meter.AwaitAvailable(ctx, election.Allow(failoverTimeout, l.drill.electionTimeout()))
 	}
 }
 

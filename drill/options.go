@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
+	"github.com/etcd-drill/etcd-drill/internal/sys/election"
 	"github.com/etcd-drill/etcd-drill/internal/sys/exitcause"
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
@@ -59,7 +61,8 @@ type Options struct {
 	Tool string
 	// Number and Of give the drill's position in a series, for the report.
 	Number, Of int
-	// ReadyWithin is the timeout for all members of a cluster to become ready. The default is 90 seconds.
+	// ReadyWithin is the timeout for all members of a cluster to become ready. The default is 90 seconds, or eight election
+	// timeouts if that is longer.
 	ReadyWithin time.Duration
 
 	// overloaded describes the CPU load of the members' machine if it is too high. It is nil if that load is unknown.
@@ -104,9 +107,14 @@ func (o Options) checkRequired(s Spec) error {
 // defaultReadyTimeout is the default of Options.ReadyWithin.
 const defaultReadyTimeout = 90 * time.Second
 
+// electionTimeout returns the election timeout of the members in a drill with these options and the given spec.
+func (o Options) electionTimeout(s Spec) time.Duration {
+	return election.Timeout(slices.Concat(o.EtcdArgs, s.EtcdArgs()))
+}
+
 // withDefaults returns the options with their defaults filled in.
-func (o Options) withDefaults() Options {
-	o.ReadyWithin = cmp.Or(o.ReadyWithin, defaultReadyTimeout)
+func (o Options) withDefaults(s Spec) Options {
+	o.ReadyWithin = cmp.Or(o.ReadyWithin, election.Allow(defaultReadyTimeout, o.electionTimeout(s)))
 	if o.Runtime.Name() != "kube" { // pods do not run on this machine
 		o.overloaded = exitcause.Overloaded
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/act/readiness"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+	"github.com/etcd-drill/etcd-drill/internal/sys/election"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
@@ -261,7 +262,7 @@ func (r *rehearsal) restartMembers(ctx context.Context) (err error) {
 func (r *rehearsal) healFault(ctx context.Context) error {
 	outage := r.recovery.Outage
 	if !outage.LostQuorum() {
-		if err := await.Pause(ctx, faultDuration); err != nil {
+		if err := await.Pause(ctx, election.Scale(faultDuration, r.drill.electionTimeout())); err != nil {
 			return err
 		}
 	}

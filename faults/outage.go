@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/sys/election"
 )
 
 // Outage describes an injected fault: the affected members and the observed effect. Use its Heal method to undo the fault.
@@ -52,6 +53,7 @@ func newOutage(f Fault, scene Scene, members []*harness.Member) *Outage {
 		if len(members) <= harness.TolerableLoss(scene.Cluster.Size()) {
 			o.window = minorityWindow
 		}
+		o.window = election.Scale(o.window, electionTimeout(scene.Cluster))
 	}
 	spared := slices.DeleteFunc(slices.Clone(scene.Cluster.Members()), func(m *harness.Member) bool { return slices.Contains(members, m) })
 	for i, m := range members {
@@ -108,8 +110,8 @@ func (o *Outage) noteLeader(ctx context.Context) {
 }
 
 // Heal undoes the fault on every victim and waits until all members serve linearizable reads again. It is idempotent and safe for
-// concurrent use. It continues even if ctx is canceled, and times out after one minute. If data was destroyed, the error wraps
-// ErrIrreversible. Calling Heal on a nil Outage does nothing.
+// concurrent use. It continues even if ctx is canceled, and times out after one minute, or eight election timeouts if that is longer. If
+// data was destroyed, the error wraps ErrIrreversible. Calling Heal on a nil Outage does nothing.
 func (o *Outage) Heal(ctx context.Context) error {
 	if o == nil {
 		return nil
@@ -119,7 +121,8 @@ func (o *Outage) Heal(ctx context.Context) error {
 	if o.healed {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), healTimeout)
+	timeout := election.Allow(healTimeout, electionTimeout(o.cluster))
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), timeout)
 	defer cancel()
 	if o.healAt.IsZero() {
 		o.healAt = time.Now()
@@ -127,7 +130,7 @@ func (o *Outage) Heal(ctx context.Context) error {
 	if err := o.undo(ctx); err != nil {
 		return err
 	}
-	if err := o.cluster.AwaitReady(ctx, healTimeout); err != nil {
+	if err := o.cluster.AwaitReady(ctx, timeout); err != nil {
 		return fmt.Errorf("heal: %w", err)
 	}
 	o.healed = true

@@ -14,10 +14,12 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+	"github.com/etcd-drill/etcd-drill/internal/sys/election"
 )
 
 // DefaultWindow is how long quorum must stay lost for the loss to be confirmed. Losing only the leader also makes linearizable reads fail
-// until the election is over, which takes about 1.5s with etcd's defaults, so the window must be longer than that.
+// until the election is over, which takes about 1.5s with etcd's defaults, so the window must be longer than that. It grows in
+// proportion to a longer election timeout.
 const DefaultWindow = 3 * time.Second
 
 const (
@@ -73,7 +75,16 @@ func ObserveQuorum(ctx context.Context, cluster *harness.Cluster, survivors, deg
 		now := time.Now()
 		return Proof{Lost: true, Since: now, At: now}, nil
 	}
-	return observeQuorum(ctx, &Outage{Victims: degraded, Survivors: survivors, cluster: cluster, window: DefaultWindow}, nil)
+	window := election.Scale(DefaultWindow, electionTimeout(cluster))
+	return observeQuorum(ctx, &Outage{Victims: degraded, Survivors: survivors, cluster: cluster, window: window}, nil)
+}
+
+// electionTimeout returns the longest election timeout of the cluster's members.
+func electionTimeout(cluster *harness.Cluster) (longest time.Duration) {
+	for _, m := range cluster.Members() {
+		longest = max(longest, m.ElectionTimeout())
+	}
+	return longest
 }
 
 // observeQuorum determines whether the outage caused a loss of quorum. It returns an error only if it cannot tell. The urls argument maps
@@ -85,7 +96,7 @@ func observeQuorum(ctx context.Context, o *Outage, urls map[string]string) (Proo
 	}
 	// A member needs up to two election timeouts to notice that it has no leader, and three more to cancel its watches. Waiting for eight
 	// leaves a margin of three.
-	timeout = max(timeout, 8*o.cluster.Members()[0].ElectionTimeout())
+	timeout = election.Allow(timeout, electionTimeout(o.cluster))
 	timeout = max(timeout, 2*o.window) // the window starts only when the leader is gone
 	observeCtx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()

@@ -11,6 +11,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+	"github.com/etcd-drill/etcd-drill/internal/sys/election"
 )
 
 const (
@@ -42,7 +43,8 @@ func (v Victim) randomDuration(limit time.Duration) time.Duration {
 
 // waitForExit waits until the victim's process has exited.
 func waitForExit(ctx context.Context, v Victim) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, exitTimeout, fmt.Errorf("the process is still running after %s", exitTimeout))
+	timeout := election.Allow(exitTimeout, v.ElectionTimeout())
+	ctx, cancel := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("the process is still running after %s", timeout))
 	defer cancel()
 	_, err := v.Wait(ctx)
 	return err

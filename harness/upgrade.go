@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/election"
 )
 
 // stopTimeout is how long a member may take to exit during an upgrade or after a failed start.
@@ -19,7 +21,7 @@ func (c *Cluster) Upgrade(ctx context.Context, name, etcd string, generation int
 		return nil, fmt.Errorf("upgrade %s: %w", name, err)
 	}
 	old := kept.Members[name]
-	if _, err := old.Stop(ctx, stopTimeout); err != nil {
+	if _, err := old.Stop(ctx, election.Allow(stopTimeout, old.ElectionTimeout())); err != nil {
 		return nil, fmt.Errorf("upgrade %s: %w", name, err)
 	}
 	spec := c.spec

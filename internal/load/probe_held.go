@@ -70,7 +70,11 @@ func (a abandonedLock) check(ctx context.Context) error {
 	if err != nil || isSessionMissing.Load() {
 		return err
 	}
-	expiredBy, err := a.awaitExpiry(ctx, a.keys.lock, lockTTL*time.Second, func() {})
+	ttl, err := a.grantedTTL(ctx, a.keys.lock)
+	if err != nil {
+		return err
+	}
+	expiredBy, err := a.awaitExpiry(ctx, a.keys.lock, ttl, func() {})
 	if err != nil || expiredBy == 0 {
 		return err
 	}

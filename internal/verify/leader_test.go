@@ -14,3 +14,12 @@ func TestSlowElectionIsHazard(t *testing.T) {
 		}
 	}
 }
+
+func TestElectionIsNotSlowForALongElectionTimeout(t *testing.T) {
+	w := newWorld(seeded(3), ordinary)
+	w.ev.Leaderless = 43 * time.Second
+	w.ev.ElectionTimeout = 30 * time.Second
+	if v := judged(t, w); len(v.Hazards) > 0 {
+		t.Errorf("got hazards %+v, want none", v.Hazards)
+	}
+}
