@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/recovery"
@@ -22,8 +23,8 @@ type Run struct {
 	MaxLost *int64
 }
 
-// Warnings returns the reasons why a scenario that Check accepts cannot pass even with a correct etcd, whichever members its targets
-// select. They are in the order of their lines.
+// Warnings returns the reasons why a scenario that Check accepts cannot pass even with a correct etcd, or does not do what its steps say,
+// whichever members its targets select. They are in the order of their lines.
 func (s Scenario) Warnings(run Run) []*Error {
 	var certain []warning
 	isFirst := true
@@ -80,11 +81,15 @@ func (s Scenario) predict(run Run, random *rand.Rand) ([]warning, bool) {
 	hasRecovery, isPaused := false, false
 	unobserved := 0 // the line of the first step that disrupts the cluster while the writers are paused
 	for _, step := range s.Steps {
+		before := sim.state.Clone()
 		elementary, err := sim.do(step)
 		if err != nil {
 			return nil, false
 		}
 		for _, step := range elementary {
+			if step.Verb == Heal {
+				p.checkHeal(step, before, sim.state)
+			}
 			if step.Restores() && step.Method != recovery.RouteReplay && !run.HasApplication {
 				p.checkRestore(step, revisions.since[step.Backup])
 			}
@@ -113,8 +118,31 @@ func (s Scenario) predict(run Run, random *rand.Rand) ([]warning, bool) {
 	if run.RTO != nil && !hasRecovery {
 		p.checkGap(unobserved)
 	}
+	if run.HasApplication && !slices.ContainsFunc(s.Steps, mayChangeApplication) {
+		p.warn(0, "app", "the run will have NO VERDICT unless the application writes to etcd by itself, because no step makes it write. "+
+			"Add the step \"app: change\"")
+	}
 	p.checkEnding(sim, s.Steps[len(s.Steps)-1].Line)
 	return p.warnings, true
+}
+
+// mayChangeApplication reports whether a step calls the application's script with change, or with a word of the user's own.
+func mayChangeApplication(step Step) bool {
+	return step.Writes > 0 || step.Verb == App && step.Call != "check" && step.Call != "outage"
+}
+
+// checkHeal warns if a heal has no effect, because the only members that are down have lost their data.
+func (p *prediction) checkHeal(step Step, before, after *State) {
+	lost := before.names(func(m member) bool { return m.loss != nil })
+	endsFault := func(name string) bool { return !slices.Equal(before.FaultsOf(name), after.FaultsOf(name)) }
+	if len(lost) == 0 || slices.ContainsFunc(before.Members(), endsFault) {
+		return
+	}
+	remedy := "Use \"recover: replace\""
+	if before.NeedsRestore() {
+		remedy = "Restore a backup"
+	}
+	p.warn(step.Line, "heal", "this step starts no member, because the data of %s is lost. %s instead", strings.Join(lost, ", "), remedy)
 }
 
 // checkGap warns if the longest gap in writes, to which the RTO applies without a recovery, is unknown. unobserved is the line of a step

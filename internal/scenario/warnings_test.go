@@ -22,7 +22,7 @@ func warningsFor(t *testing.T, steps string, run Run) []*Error {
 	return s.Warnings(run)
 }
 
-func TestACertainBadResultGetsAWarning(t *testing.T) {
+func TestACertainMistakeGetsAWarning(t *testing.T) {
 	for _, c := range []struct {
 		steps string
 		run   Run
@@ -46,13 +46,18 @@ func TestACertainBadResultGetsAWarning(t *testing.T) {
 		{"backup: a; writes: 60; restore: a; writes: 60; restore: a", Run{MaxLost: new(int64(100))}, 6, "at least 120"},
 		{"backup: a; writes: 1; restore: a", Run{RPO: new(time.Duration(0))}, 4, "rpo is 0s"},
 		{"backup: a; wait: 6s; writes: 1; restore: a", Run{RPO: new(5 * time.Second)}, 5, "rpo is 5s"},
-		{"kill: follower; heal: all", Run{RTO: new(time.Minute), HasApplication: true}, 0, "not measured"},
+		{"app: change; kill: follower; heal: all", Run{RTO: new(time.Minute), HasApplication: true}, 0, "not measured"},
 		{"backup: a; restore: {name: a, members: 1}; slow-network: m1", Run{}, 4, "no peers"},
 		{"request: key-put; writes: 1; kill: m1; writes: pause; heal: m1; kill: leader", Run{RTO: new(time.Minute)}, 7, "writers are paused"},
 		{"fill-quota; expect: writes", Run{}, 3, "an alarm rejects writes"},
 		{"kill: m1; expect: {leader: m1}", Run{}, 3, "cannot reach a majority"},
 		{"lossy-network: all", Run{Members: 1}, 2, "no peers"},
 		{"wait: 10m; wait: 5m; wait: 1s", Run{Timeout: 15 * time.Minute}, 3, "--timeout"},
+		{"backup: b; wipe: all; heal: all; restore: b", Run{}, 4, "m1, m2, m3 is lost. Restore a backup"},
+		{"backup: b; damage: quorum; recover: restart; restore: b", Run{}, 4, "starts no member"},
+		{"wipe: follower; heal: all", Run{}, 3, "recover: replace"},
+		{"kill: leader; expect: quorum", Run{HasApplication: true}, 0, "app: change"},
+		{"writes: pause; kill: leader; app: check", Run{HasApplication: true}, 0, "app: change"},
 	} {
 		warnings := warningsFor(t, c.steps, c.run)
 		if len(warnings) != 1 {
@@ -70,6 +75,10 @@ func TestAScenarioThatCanPassGetsNoWarning(t *testing.T) {
 		run   Run
 	}{
 		{"wipe: m1; kill: all", Run{}},
+		{"wipe: m1; kill: m2; heal: all", Run{}},
+		{"wipe: m1; pause: m2; heal: all", Run{}},
+		{"wipe: m1; cut: [m2, m3]; heal: all", Run{}},
+		{"restart: m1; heal: all", Run{}},
 		{"wipe: quorum; recover: force-new-cluster", Run{}},
 		{"kill: m1; wipe: 1; damage: [m1, m2]", Run{Members: 5}}, // passes if the number selects m2
 		{"backup: a; restore: {name: a, bump: 1B}; restore: {name: a, bump: 2B}", Run{}},
@@ -82,8 +91,8 @@ func TestAScenarioThatCanPassGetsNoWarning(t *testing.T) {
 		{"backup: a; writes: 200; restore: {name: a, bump: 100}", Run{HasApplication: true}},
 		{"backup: a; writes: 1; kill: all; wait: 6s; restore: a", Run{RPO: new(5 * time.Second)}},
 		{"kill: leader", Run{RTO: new(time.Minute)}},
-		{"kill: quorum", Run{RTO: new(time.Minute), HasApplication: true}},
-		{"backup: a; restore: a", Run{RTO: new(time.Minute), HasApplication: true}},
+		{"app: change; kill: quorum", Run{RTO: new(time.Minute), HasApplication: true}},
+		{"app: load; backup: a; restore: a", Run{RTO: new(time.Minute), HasApplication: true}},
 		{"slow-disk: m1; heal: m1; add: m2; slow-network: m1", Run{Members: 1}},
 		{"wait: 10m", Run{Timeout: 15 * time.Minute}},
 		{"fill-quota; expect: no-writes; kill: m1; expect: {leader: [m1, m2]}", Run{}},
