@@ -48,7 +48,7 @@ var _ = Describe("a benchmark", Label("bench", "etcd", "command:bench"), func() 
 			Expect(lines[headerLines+i]).To(MatchRegexp(
 				`^BenchmarkRestore/size=%s/members=1 1 \d+ ns/op .*\d+ check-ns \d+ restore-ns .*\d+ elect-ns .*\d+ first-write-ns`, size))
 		}
-		Expect(p.Err).To(gbytes.Say(`(?s)\nPASSED\n.*\n2MiB +2,000 +2 .*too few samples`))
+		Expect(p.Err).To(gbytes.Say(`(?s)\nPASSED( with unreliable times)?\n.*\n2MiB +2,000 +2 .*too few samples`))
 		Expect(string(must(os.ReadFile(chart)))).To(ContainSubstring("Recovery time by backup size"))
 		Expect(string(must(os.ReadFile(summary)))).To(HavePrefix("## etcd-drill: PASSED"))
 		Expect(filepath.Glob(filepath.Join(u.home, ".drill/*/*"))).To(

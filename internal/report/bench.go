@@ -226,7 +226,20 @@ func (b Benchmark) FinishedAt() time.Time { return b.Execution.StartedAt.Add(b.E
 // HasSamples reports whether any restore was timed.
 func (b Benchmark) HasSamples() bool { return len(b.measured()) > 0 }
 
-func (b Benchmark) heading() string { return b.Result().label() }
+func (b Benchmark) heading() string {
+	if b.color() != b.Result() {
+		return b.Result().label() + " with unreliable times"
+	}
+	return b.Result().label()
+}
+
+// color returns the result in whose color the benchmark's result is shown. Green is reserved for an idle machine.
+func (b Benchmark) color() Result {
+	if b.Result() == Passed && b.interference() != "" {
+		return NoVerdict
+	}
+	return b.Result()
+}
 
 func (b Benchmark) highestValue(target string) (value int64, known bool) {
 	if target != TargetRTO || !b.HasSamples() {

@@ -38,6 +38,11 @@ func (b Benchmark) answers() []answer {
 	if largest, found := b.largestAnswer(); found {
 		answers = append(answers, largest)
 	}
+	for i, a := range answers {
+		if a.Class == Passed && a.Question != questionMatches && b.interference() != "" {
+			answers[i].Class = NoVerdict
+		}
+	}
 	return answers
 }
 
@@ -242,18 +247,22 @@ func (b Benchmark) seriesPrefix(e BenchEstimate) string {
 	return b.describe(b.Configurations[e.Configuration], allAxes&^sizeAxis) + ", "
 }
 
+// interference describes the load that makes the times unreliable, or returns "".
+func (b Benchmark) interference() string {
+	if b.Machine.Busy > busyLimit {
+		return fmt.Sprintf("other processes used %.0f%% of this machine's CPUs", 100*b.Machine.Busy)
+	}
+	return b.Machine.Overloaded
+}
+
 // warnings returns the reasons to distrust the measurements.
 func (b Benchmark) warnings() []string {
 	if !b.HasSamples() {
 		return b.Warnings
 	}
 	var warnings []string
-	const unreliable = ", so the times are unreliable. Repeat the benchmark on an idle machine"
-	switch {
-	case b.Machine.Busy > busyLimit:
-		warnings = append(warnings, fmt.Sprintf("other processes used %.0f%% of this machine's CPUs%s", 100*b.Machine.Busy, unreliable))
-	case b.Machine.Overloaded != "":
-		warnings = append(warnings, b.Machine.Overloaded+unreliable)
+	if load := b.interference(); load != "" {
+		warnings = append(warnings, load+", so the times are unreliable. Repeat the benchmark on an idle machine")
 	}
 	if slices.ContainsFunc(b.measured(), func(c BenchConfiguration) bool { return c.Interval == nil }) {
 		warnings = append(warnings, "there are too few samples for a confidence interval. Use --count 6 or more")

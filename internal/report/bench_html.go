@@ -26,6 +26,8 @@ type benchView struct {
 	Benchmark
 	Style       template.CSS
 	Heading     string
+	Color       Result
+	Unreliable  bool
 	Title       string
 	Answers     []answer
 	Warnings    []string
@@ -59,6 +61,8 @@ func (b Benchmark) view(style string) benchView {
 		Benchmark:   b,
 		Style:       template.CSS(style), //nolint:gosec // an embedded file
 		Heading:     b.heading(),
+		Color:       b.color(),
+		Unreliable:  b.interference() != "",
 		Title:       b.title(),
 		Answers:     b.answers(),
 		Warnings:    b.warnings(),
@@ -70,6 +74,17 @@ func (b Benchmark) view(style string) benchView {
 		TimeCharts:  b.timeCharts(),
 		PhaseChart:  b.phaseChart(),
 	}
+}
+
+// WhiskerCaption describes the lines that the charts draw around the medians. It is empty if there are none.
+func (v benchView) WhiskerCaption() string {
+	switch {
+	case slices.ContainsFunc(v.measured(), func(c BenchConfiguration) bool { return c.Interval != nil }):
+		return "Thick lines are 95% confidence intervals of the median. Thin lines span all samples."
+	case slices.ContainsFunc(v.measured(), func(c BenchConfiguration) bool { return len(c.Samples) > 1 }):
+		return "Thin lines span all samples."
+	}
+	return ""
 }
 
 // phaseTable returns a header, and a row with the phases' medians for each measured configuration.

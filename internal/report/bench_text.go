@@ -49,7 +49,8 @@ func (b Benchmark) styledLines(s Style) []string {
 	lines = append(lines, "Report: "+filepath.Join(b.Folder, "report.html"))
 	result := b.heading()
 	if s.Color {
-		result = colorize(result, b.Result())
+		word := b.Result().label()
+		result = strings.Replace(result, word, colorize(word, b.color()), 1)
 	}
 	return slices.Concat([]string{printable(b.title()), result}, mapSlice(lines, printable))
 }
@@ -103,7 +104,7 @@ func (b Benchmark) timeTable() [][]string {
 		}
 		rows = append(rows, row)
 	}
-	return rows
+	return withoutEmptyColumns(rows)
 }
 
 // rowName returns the size of a configuration's backup, and the settings that distinguish it from the others.
@@ -132,7 +133,7 @@ func (b Benchmark) comparisonTable() [][]string {
 		}
 		rows = append(rows, row)
 	}
-	return rows
+	return withoutEmptyColumns(rows)
 }
 
 // WriteBenchmarkAnnotations writes GitHub workflow commands that create an annotation for the result and one for each warning.

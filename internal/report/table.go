@@ -75,3 +75,20 @@ func labeledRow(header, row []string, width int) []string {
 	}
 	return lines
 }
+
+// withoutEmptyColumns returns a header row and the rows below it, without the columns in which every cell is empty or "-".
+func withoutEmptyColumns(rows [][]string) [][]string {
+	if len(rows) < 2 {
+		return rows
+	}
+	kept := make([][]string, len(rows))
+	for column := range rows[0] {
+		if !slices.ContainsFunc(rows[1:], func(row []string) bool { return row[column] != "" && row[column] != "-" }) {
+			continue
+		}
+		for i, row := range rows {
+			kept[i] = append(kept[i], row[column])
+		}
+	}
+	return kept
+}
