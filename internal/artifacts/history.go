@@ -68,12 +68,24 @@ func WriteHistory(dir, file string) (report.History, error) {
 	if err != nil {
 		return history, err
 	}
-	file = cmp.Or(file, HistoryPage(dir))
+	return history, writeHistoryPage(history, cmp.Or(file, HistoryPage(dir)))
+}
+
+// WriteScenarioHistory writes HistoryPage(dir), starting with the result of the scenarios that have just run. See report.History.EndingWith.
+func WriteScenarioHistory(dir string, summary report.Summary, planned int) error {
+	history, err := History(dir)
+	if err != nil {
+		return err
+	}
+	return writeHistoryPage(history.EndingWith(summary, planned), HistoryPage(dir))
+}
+
+func writeHistoryPage(history report.History, file string) error {
 	page, err := withRelativeLinks(history, filepath.Dir(file))
 	if err != nil {
-		return history, fmt.Errorf("create links to the reports: %w", err)
+		return fmt.Errorf("create links to the reports: %w", err)
 	}
-	return history, writeAtomically(file, func(w io.Writer) error { return report.WriteHistoryHTML(w, page) })
+	return writeAtomically(file, func(w io.Writer) error { return report.WriteHistoryHTML(w, page) })
 }
 
 // withRelativeLinks returns a copy of the history whose report paths are relative to base, so that the links still work after the page and

@@ -41,6 +41,7 @@ type RunSummary struct {
 	// Reports holds the paths of the run's HTML reports that still exist. A comparison has one for each recovery method.
 	Reports []string `json:"reports,omitempty"`
 
+	runID      string
 	continued  bool             // nothing was restored, whatever the result
 	backupPath string           // the backup's path, including the part within a directory or an archive
 	series     string           // the backup's directory, which groups the runs that are compared with each other
@@ -56,6 +57,8 @@ type History struct {
 	Kinds []KindSummary `json:"kinds"`
 	// Scenarios summarizes the runs of each named scenario. Kinds counts them too.
 	Scenarios []KindSummary `json:"scenarios,omitempty"`
+
+	batch *scenarioBatch // see EndingWith
 }
 
 // Past returns the history entry for the report.
@@ -75,6 +78,7 @@ func (r Report) Past() RunSummary {
 
 		Scenario:             r.scenarioName(),
 		PassedWithoutRestore: r.PassedWithoutRestore(),
+		runID:                r.RunID,
 		continued:            r.continued(),
 		UsageError:           r.UsageError,
 		JobFailed:            r.isFailedJob(),

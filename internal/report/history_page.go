@@ -22,14 +22,12 @@ var historyStyle string
 // Untrusted text is escaped. The paths in RunSummary.Reports become links, so they must be absolute or relative to the document.
 func WriteHistoryHTML(w io.Writer, h History) error {
 	functions := template.FuncMap{
-		"age":    formatAge,
 		"day":    formatDay,
 		"labels": labelFacts,
 		"line":   oneLine,
 		"minute": formatMinute,
 		"plural": func(n int, noun string) string { return pluralize(int64(n), noun) },
 		"prose":  prose,
-		"size":   formatSize,
 		"time":   formatDuration,
 	}
 	return writePage(w, historyTemplate, functions, newHistoryView(h))
@@ -46,7 +44,10 @@ type historyView struct {
 	Charts *historyCharts // nil if no run has a time
 	Months []month        // newest first
 
-	Scenarios []kindView // Kinds excludes their runs
+	Overall   *overallResult  // nil without scenarios
+	Scenarios []scenarioTable // Kinds excludes their runs
+	// IsOneRound is set if every run is the only one of a scenario, so that Scenarios shows them all.
+	IsOneRound bool
 }
 
 // kindView is the summary of one kind of run, or of one scenario, on the history page.
@@ -86,9 +87,7 @@ func newHistoryView(h History) historyView {
 	for _, summary := range h.kindsWithoutScenarios() {
 		v.Kinds = append(v.Kinds, newKindView(summary, rowsOf(rows, summary.Kind, "")))
 	}
-	for _, summary := range h.Scenarios {
-		v.Scenarios = append(v.Scenarios, newKindView(summary, rowsOf(rows, summary.Kind, summary.Scenario)))
-	}
+	v.addScenarios(h, rows)
 	if dated := datedRows(rows); len(dated) > 0 {
 		v.From = dated[0].At
 		v.To = dated[len(dated)-1].At
@@ -171,6 +170,37 @@ func groupByMonth(rows []historyRow) (months []month) {
 // Kinds summarizes the month's runs of each kind.
 func (m month) Kinds() []KindSummary {
 	return summarizeKinds(mapSlice(m.Rows, func(row historyRow) RunSummary { return row.RunSummary }))
+}
+
+// runColumn is a column of measurements in the table of runs.
+type runColumn struct {
+	Name string
+	Cell func(historyRow) string
+}
+
+// Columns returns the columns for which one of the month's runs has a value.
+func (m month) Columns() []runColumn {
+	return slices.DeleteFunc([]runColumn{
+		{Name: "age", Cell: func(row historyRow) string { return formatOr(row.Age, formatAge, "") }},
+		{Name: "size", Cell: func(row historyRow) string { return formatOr(row.Size, formatSize, "") }},
+		{Name: "keys", Cell: func(row historyRow) string { return formatOr(row.Keys, formatValue, "") }},
+		{Name: "recovery", Cell: func(row historyRow) string { return formatOr(row.Recovery, formatDuration, "") }},
+	}, func(c runColumn) bool {
+		return !slices.ContainsFunc(m.Rows, func(row historyRow) bool { return c.Cell(row) != "" })
+	})
+}
+
+// HasLinks reports whether the month's table needs a column for the links to the reports.
+func (m month) HasLinks() bool {
+	return slices.ContainsFunc(m.Rows, func(row historyRow) bool { return len(row.Reports) == 1 })
+}
+
+// DetailSpan returns the number of columns after the first.
+func (m month) DetailSpan() int {
+	if m.HasLinks() {
+		return len(m.Columns()) + 3
+	}
+	return len(m.Columns()) + 2
 }
 
 // Subject returns the backup's full path, or the description of the test if it had no backup.

@@ -22,6 +22,7 @@ func WriteHistory(w io.Writer, h History) error {
 			details = append(details, name+": "+run.Details())
 		}
 	}
+	rows = withoutEmptyColumns(rows)
 	lines := Aligned(rows)
 	if width := wrap.WidthOf(w); width > 0 && !fits(lines, width) {
 		lines = narrowHistory(rows, width)
@@ -62,10 +63,11 @@ func (entry RunSummary) cells() []string {
 func narrowHistory(rows [][]string, width int) (lines []string) {
 	const minTestColumns = 20
 	for _, header := range []string{"DETAILS", "KEYS", "SIZE", "AGE", "RECOVERY", "KIND", "TIME (UTC)"} {
-		column := slices.Index(rows[0], header)
-		rows = mapSlice(rows, func(row []string) []string { return slices.Delete(slices.Clone(row), column, column+1) })
+		if column := slices.Index(rows[0], header); column >= 0 {
+			rows = mapSlice(rows, func(row []string) []string { return slices.Delete(slices.Clone(row), column, column+1) })
+		}
 		test := slices.Index(rows[0], "TEST")
-		for columns := width; columns >= minTestColumns; columns-- {
+		for columns := width; test >= 0 && columns >= minTestColumns; columns-- {
 			lines = Aligned(mapSlice(rows, func(row []string) []string {
 				return slices.Replace(slices.Clone(row), test, test+1, strings.TrimSpace(wrap.Truncate(row[test], columns)))
 			}))

@@ -50,9 +50,12 @@ func WriteScenarios(w io.Writer, s Summary, planned int) error {
 		}
 		rows = append(rows, []string{r.scenarioName(), label, formatOr(r.Past().Recovery, formatDuration, "-"), note})
 	}
+	return WriteLines(w, append(Table(withoutEmptyColumns(rows), wrap.WidthOf(w)), s.scenariosTotal(planned)))
+}
+
+func (s Summary) scenariosTotal(planned int) string {
 	planned += len(s.skippedScenarios())
-	total := fmt.Sprintf("%d of %d scenarios in %s: %s", len(s.Drills), planned, s.Elapsed.Round(time.Second), s.countsText())
-	return WriteLines(w, append(Table(rows, wrap.WidthOf(w)), total))
+	return fmt.Sprintf("%d of %d scenarios in %s: %s", len(s.Drills), planned, s.Elapsed.Round(time.Second), s.countsText())
 }
 
 // summarizeScenarios returns a summary for each scenario that has a name, sorted by that name.

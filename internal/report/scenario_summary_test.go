@@ -1,6 +1,7 @@
 package report_test
 
 import (
+	"errors"
 	"io"
 	"regexp"
 	"slices"
@@ -72,5 +73,52 @@ Site lost (b.yaml)  PASSED  1.0s
 `
 	if got := render(t, func(w io.Writer) error { return report.WriteScenarios(w, s, 3) }); got != want {
 		t.Errorf("got:\n%s\nwant:\n%s", got, want)
+	}
+}
+
+// inOrder returns a pattern for the texts in their order.
+func inOrder(texts ...string) *regexp.Regexp {
+	return regexp.MustCompile("(?s)" + strings.ReplaceAll(regexp.QuoteMeta(strings.Join(texts, "\x00")), "\x00", ".*"))
+}
+
+func TestPageOfScenariosStartsWithTheResultAndTheFailures(t *testing.T) {
+	drills := []report.Report{
+		asScenario(intactDrill(), "a.yaml", time.Second), asScenario(damagedDrill(), "b.yaml", time.Second),
+		asScenario(intactDrill(), "c.yaml", time.Second), asScenario(damagedDrill(), "d.yaml", time.Second),
+	}
+	var runs []report.RunSummary
+	for i := range drills {
+		drills[i].RunID = drills[i].Scenario.File
+		runs = append(runs, drills[i].Past())
+	}
+	stored := report.NewHistory(".drill", 0, runs)
+	known := summaryOf(drills[:2]...)
+	known.Scenarios = &report.ScenarioRun{Skipped: []report.SkippedScenario{{File: "e.yaml", Reason: "needs root"}}}
+	known.Scenarios.KnownRehearsals = []int{2}
+	for name, c := range map[string]struct {
+		history report.History
+		want    *regexp.Regexp
+	}{
+		"stored runs":     {stored, inOrder("<strong>FAILED", "2 of 4 passed", "b.yaml", "d.yaml", "a.yaml", "c.yaml")},
+		"a failure":       {stored.EndingWith(summaryOf(drills[2:]...), 2), inOrder("<strong>FAILED", "d.yaml", "c.yaml", "other runs")},
+		"a known failure": {stored.EndingWith(known, 2), inOrder("<strong>PASSED", ">KNOWN<", "b.yaml", "a.yaml", "e.yaml", "d.yaml")},
+		"an interruption": {stored.EndingWith(summaryOf(drills[0]), 2), inOrder("<strong>NO VERDICT", "1 of 2 scenarios")},
+	} {
+		page := render(t, func(w io.Writer) error { return report.WriteHistoryHTML(w, c.history) })
+		if _, body, _ := strings.Cut(page, "<body"); !c.want.MatchString(body) || strings.Contains(body, "<h2>Runs") {
+			t.Errorf("%s: want %s, and each scenario only once, in:\n%s", name, c.want, body)
+		}
+	}
+}
+
+func TestListsOfRunsHaveNoEmptyColumn(t *testing.T) {
+	r := asScenario(intactDrill(), "a.yaml", 0)
+	h := report.NewHistory(".drill", 0, []report.RunSummary{r.Past(), r.Past()})
+	got := render(t, func(w io.Writer) error {
+		return errors.Join(report.WriteScenarios(w, summaryOf(r), 1), report.WriteHistory(w, h), report.WriteHistoryHTML(w, h))
+	})
+	empty := regexp.MustCompile(`RECOVERY|AGE|SIZE|DETAILS|>(age|size|recovery|)</th>`)
+	if empty.MatchString(got) || !strings.Contains(got, ">keys<") {
+		t.Errorf("got the columns %q, want only those with values", empty.FindAllString(got, -1))
 	}
 }
