@@ -90,7 +90,11 @@ func newCrashTest(parent *Drill, cluster *harness.Cluster, origin dataOrigin) (*
 	d.spec.UserBackup = nil
 	d.joiners = nil
 	backup := parent.spec.UserBackup
-	d.policy = policy{noReaders: backup != nil && backup.WritesOnly, compressEvidence: parent.policy.compressEvidence}
+	d.policy = policy{
+		noReaders:         backup != nil && backup.WritesOnly,
+		compressEvidence:  parent.policy.compressEvidence,
+		tolerateKnownBugs: parent.policy.tolerateKnownBugs,
+	}
 	d.required = spec.Required(spec.CrashTest, d.spec, false)
 	d.originalEtcd = parent.restoreEtcd
 	d.fault = faults.Kill(faults.All)

@@ -67,6 +67,8 @@ type policy struct {
 	largeBackup bool
 	// compressEvidence is set for the runs of a backup job, which accumulate.
 	compressEvidence bool
+	// tolerateKnownBugs is set if a runbook or a backup is under test, rather than the etcd build. See verify.Clients.
+	tolerateKnownBugs bool
 	// noReaders is set if the workload only writes.
 	noReaders bool
 	// ownWorkload is set if the user's application replaces the workload. The first write after a recovery then changes no key.
@@ -85,11 +87,12 @@ func (p policy) advice(inGo, withFlags string) string {
 
 func policyFor(s Spec) policy {
 	return policy{
-		externalRecovery: s.Runbook != "",
-		copyBackup:       s.Runbook != "" && s.BackupCommand == "",
-		untimed:          s.Interrupt != "",
-		discardData:      s.Interrupt.IsProcedure(),
-		compressEvidence: s.UserBackup != nil && spec.SavedFrom(s.UserBackup) != nil,
+		externalRecovery:  s.Runbook != "",
+		copyBackup:        s.Runbook != "" && s.BackupCommand == "",
+		untimed:           s.Interrupt != "",
+		discardData:       s.Interrupt.IsProcedure(),
+		compressEvidence:  s.UserBackup != nil && spec.SavedFrom(s.UserBackup) != nil,
+		tolerateKnownBugs: s.Runbook != "" || s.UserBackup != nil,
 	}
 }
 

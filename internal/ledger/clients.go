@@ -88,6 +88,9 @@ type Watch struct {
 	From int64 // the start revision
 	// Last is the revision up to which the watch should have received every event: the revision of its last event or progress notification.
 	Last int64
+	// ProgressFrom is the revision after the watch's last event, if a progress notification has taken Last beyond that event. Otherwise it
+	// is 0.
+	ProgressFrom int64
 
 	PrevKV    bool // previous values were requested
 	NoPuts    bool // puts are filtered out
@@ -100,6 +103,11 @@ type Watch struct {
 	// OutOfOrder describes the first out-of-order event and counts the rest.
 	OutOfOrder OutOfOrder
 	Stall      Stall
+}
+
+// OnlyProgressCovers reports whether the watch reached a revision up to Last through a progress notification, and not through an event.
+func (w Watch) OnlyProgressCovers(revision int64) bool {
+	return w.ProgressFrom > 0 && revision >= w.ProgressFrom
 }
 
 // Wants reports whether the watch should receive a put or delete of the key.

@@ -279,6 +279,9 @@ func (s *watchStream) close(ctx context.Context) error {
 	for _, w := range s.watches {
 		if w.created {
 			w.Last = max(w.order.last, w.order.progress)
+			if w.Last > w.order.last {
+				w.ProgressFrom = w.order.last + 1
+			}
 			w.OutOfOrder = w.order.violation
 			s.recorder.recordWatch(w.Watch)
 		}

@@ -1,6 +1,9 @@
 package verify
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // Use holds the results of the probes that ran alongside the workload.
 type Use struct {
@@ -72,6 +75,7 @@ func (v Verdict) With(after Afterwards) Verdict {
 	}
 	v.Findings = v.Findings[:min(len(v.Findings), MaxFindings)]
 	v.FindingCount += after.FindingCount
+	v.Hazards = slices.Concat(v.Hazards, after.Hazards)
 	if v.Outcome != Damaged {
 		v.Explanation = after.Explanation.during("in the crash test after the recovery")
 		if v.Explanation.Is(ConditionLostWrites) { // v.Loss counts only what the recovery has lost

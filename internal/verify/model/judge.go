@@ -132,7 +132,7 @@ func (j *judge) advance(steps []step, events []ledger.WatchEvent) {
 	owner := slices.IndexFunc(steps, step.createdRevision)
 	var changes []ledger.Record
 	var write ledger.Entry
-	eventsAreComplete := len(events) > 0 && !j.distrustWatches && slices.ContainsFunc(j.active, isUnfiltered)
+	eventsAreComplete := len(events) > 0 && !j.distrustWatches && slices.ContainsFunc(j.active, j.showsRevision)
 	switch {
 	case owner >= 0: // an acknowledged write created the revision
 		write = steps[owner].Entry

@@ -165,6 +165,47 @@ func TestViolationKinds(t *testing.T) {
 	}
 }
 
+func TestViolationsHaveTheSymptomsOfKnownBugs(t *testing.T) {
+	outOfOrder := func(o ledger.OutOfOrder) func(*run) {
+		return func(r *run) { r.clients.Watches[1].OutOfOrder = o }
+	}
+	lose := func(r *run, from, through int64) { // the second watch's events
+		r.events = slices.DeleteFunc(r.events, func(e ledger.WatchEvent) bool {
+			return e.Watch == 2 && e.Record.Rev >= from && e.Record.Rev <= through
+		})
+	}
+	for name, c := range map[string]struct {
+		change func(*run)
+		want   []verify.Symptom
+	}{
+		"an event after a notification": {
+			outOfOrder(ledger.OutOfOrder{Revision: 4, After: 6, AfterProgress: true}), []verify.Symptom{verify.EarlyProgress},
+		},
+		"an event after a later one": {outOfOrder(ledger.OutOfOrder{Revision: 4, After: 6}), []verify.Symptom{verify.WentBack}},
+		"an event before the start":  {outOfOrder(ledger.OutOfOrder{Revision: 1}), []verify.Symptom{verify.BeforeStart}},
+		"a gap":                      {func(r *run) { lose(r, 3, 3) }, []verify.Symptom{""}},
+		"a gap, and a notification instead of the last events": {func(r *run) {
+			lose(r, 3, 3)
+			lose(r, 6, 9)
+			r.clients.Watches[1].ProgressFrom = 6
+		}, []verify.Symptom{"", verify.EarlyProgress}},
+		"a missed delete at the start": {func(r *run) {
+			lose(r, 2, 8)
+			r.clients.Watches[1].From = 8
+		}, []verify.Symptom{verify.FirstDeleteMissed}},
+	} {
+		r := correctRun()
+		c.change(r)
+		var got []verify.Symptom
+		for _, v := range r.judge(t).Violations {
+			got = append(got, v.Symptom)
+		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("%s: got the symptoms %q, want %q", name, got, c.want)
+		}
+	}
+}
+
 // violationCase pairs a member's misbehavior with the kind of violation that it must produce.
 type violationCase struct {
 	kind   verify.Kind

@@ -24,7 +24,7 @@ func (j *judge) expectDeletes(keys []ledger.Key, changes []ledger.Record, events
 	if len(events) == 0 {
 		return changes
 	}
-	i := slices.IndexFunc(j.active, isUnfiltered)
+	i := slices.IndexFunc(j.active, j.showsRevision)
 	if i < 0 {
 		return changes
 	}
@@ -96,6 +96,7 @@ func (j *judge) reportUnresolvedSuspects() {
 
 // reportMissingDelete reports that no watch received a suspect's delete event.
 func (j *judge) reportMissingDelete(s suspectKey) {
-	j.violations.add(verify.Violation{Kind: verify.WatchGap, Member: s.watch.Member, Revision: s.revision},
+	symptom := gapSymptom(s.watch, ledger.Record{Rev: s.revision, Delete: true})
+	j.violations.add(verify.Violation{Kind: verify.WatchGap, Symptom: symptom, Member: s.watch.Member, Revision: s.revision},
 		"%s at revision %d should have removed %q, but no watch received a delete event for that key", s.cause, s.revision, s.key)
 }

@@ -11,10 +11,10 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// violations keeps the first violation for each kind and member, and counts the rest.
+// violations keeps the first violation for each kind, symptom and member, and counts the rest.
 type violations []*violationGroup
 
-// violationGroup is the first violation of one kind on one member.
+// violationGroup is the first violation of one kind and symptom on one member.
 type violationGroup struct {
 	verify.Violation
 	others int // the number of further violations
@@ -23,7 +23,7 @@ type violationGroup struct {
 // add records a violation and returns its group.
 func (v *violations) add(violation verify.Violation, format string, args ...any) *violationGroup {
 	for _, group := range *v {
-		if group.Kind == violation.Kind && group.Member == violation.Member {
+		if group.Kind == violation.Kind && group.Symptom == violation.Symptom && group.Member == violation.Member {
 			group.others++
 			return group
 		}

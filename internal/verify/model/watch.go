@@ -24,10 +24,16 @@ func isUnfiltered(w ledger.Watch) bool {
 	return (allKeys || allSharedKeys) && !w.NoPuts && !w.NoDeletes
 }
 
+// showsRevision reports whether the watch's events include every change to the shared keys at the current revision. A watch that has only a
+// progress notification for the revision does not, because the notification may have overtaken the events.
+func (j *judge) showsRevision(w ledger.Watch) bool {
+	return isUnfiltered(w) && !w.OnlyProgressCovers(j.rev)
+}
+
 // unfilteredFirst returns the events of one unfiltered watch, followed by all events. changesOf keeps the first event for each key, so it
 // then yields the changes in transaction order, which only an unfiltered watch is sure to show.
 func (j *judge) unfilteredFirst(events []ledger.WatchEvent) (sorted []ledger.WatchEvent) {
-	best := j.active[slices.IndexFunc(j.active, isUnfiltered)]
+	best := j.active[slices.IndexFunc(j.active, j.showsRevision)]
 	for _, event := range events {
 		if event.Watch == best.ID {
 			sorted = append(sorted, event)
@@ -105,9 +111,20 @@ func (j *judge) reportGap(w ledger.Watch, c ledger.Record) {
 	if c.Delete {
 		operation = "delete"
 	}
-	j.violations.add(verify.Violation{Kind: verify.WatchGap, Member: w.Member, Revision: c.Rev},
+	j.violations.add(verify.Violation{Kind: verify.WatchGap, Symptom: gapSymptom(w, c), Member: w.Member, Revision: c.Rev},
 		"a watch on %s missed the %s of %q at revision %d, although it started at revision %d and reached revision %d",
 		w.Member, operation, c.Key, c.Rev, w.From, w.Last)
+}
+
+// gapSymptom returns the symptom of a watch that has missed a change.
+func gapSymptom(w ledger.Watch, missed ledger.Record) verify.Symptom {
+	switch {
+	case w.OnlyProgressCovers(missed.Rev):
+		return verify.EarlyProgress
+	case missed.Delete && missed.Rev == w.From:
+		return verify.FirstDeleteMissed
+	}
+	return ""
 }
 
 func (j *judge) reportWrongEvent(w ledger.Watch, key ledger.Key, format string, args ...any) {
@@ -144,14 +161,17 @@ func (j *judge) checkOrder(w ledger.Watch) {
 	}
 	if d := w.OutOfOrder; d.Revision > 0 {
 		text := fmt.Sprintf("a watch on %s that started at revision %d received revision %d", w.Member, w.From, d.Revision)
+		symptom := verify.BeforeStart
 		switch {
 		case d.AfterProgress:
+			symptom = verify.EarlyProgress
 			text = fmt.Sprintf("a watch on %s received revision %d after a progress notification for revision %d",
 				w.Member, d.Revision, d.After)
 		case d.After > 0:
+			symptom = verify.WentBack
 			text = fmt.Sprintf("a watch on %s received revision %d after revision %d", w.Member, d.Revision, d.After)
 		}
-		group := j.violations.add(verify.Violation{Kind: verify.WatchOrder, Member: w.Member, Revision: d.Revision}, "%s", text)
+		group := j.violations.add(verify.Violation{Kind: verify.WatchOrder, Symptom: symptom, Member: w.Member, Revision: d.Revision}, "%s", text)
 		group.others += d.Others
 	}
 }

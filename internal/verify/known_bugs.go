@@ -1,0 +1,78 @@
+package verify
+
+import (
+	"fmt"
+	"slices"
+)
+
+// Symptom describes a violation of the watch guarantees more precisely than its Kind, so that it can be matched with a known bug.
+type Symptom string
+
+// The symptoms. Most violations have none.
+const (
+	EarlyProgress     Symptom = "early-progress"      // a progress notification covered an event that the watch had not yet received
+	WentBack          Symptom = "went-back"           // a watch received a revision that it had already passed
+	BeforeStart       Symptom = "before-start"        // a watch received a revision before its start revision
+	FirstDeleteMissed Symptom = "first-delete-missed" // a watch missed a delete at its start revision
+)
+
+// knownBug is a bug in released versions of etcd that affects only the delivery of watch events, and not the stored data.
+type knownBug struct {
+	issue   int
+	title   string
+	symptom Symptom
+	fixedIn backports // according to etcd's changelogs
+}
+
+// knownBugs returns the bugs, in the order in which they are matched. docs/developers/track-record.md describes them.
+func knownBugs() []knownBug {
+	return []knownBug{
+		{15220, "a progress notification overtakes events", EarlyProgress, backports{"3.4.25", "3.5.8"}},
+		{15271, "a watch goes back in time after a Raft snapshot", WentBack, backports{"3.4.25", "3.5.8"}},
+		{20221, "a watch on a future revision receives past events", BeforeStart, backports{"3.4.38", "3.5.22", "3.6.2"}},
+		{18089, "a watch misses a delete at the compaction revision", FirstDeleteMissed, backports{"3.5.16"}},
+		{19179, "a watch misses a delete at the compaction revision", FirstDeleteMissed, backports{"3.4.36", "3.5.18"}},
+	}
+}
+
+// knownBugOf returns the known bug that the violation matches in the clients' etcd version, and the release that fixes it.
+func (c *Clients) knownBugOf(v Violation) (_ knownBug, fix string, found bool) {
+	for _, bug := range knownBugs() {
+		if fix, affected := bug.fixedIn.firstWith(c.Etcd); affected && bug.symptom == v.Symptom {
+			return bug, fix, true
+		}
+	}
+	return knownBug{}, "", false
+}
+
+// reportClientViolations records the clients' violations. One that matches a known bug says so. If the etcd build is not under test, each
+// such bug is a hazard instead of a failure.
+func (j *judge) reportClientViolations() {
+	c := j.ev.Clients
+	for _, v := range c.Violations {
+		bug, fix, known := c.knownBugOf(v)
+		if !known {
+			j.reportViolations([]Violation{v})
+			continue
+		}
+		name := fmt.Sprintf("etcd#%d", bug.issue)
+		remedy := "Upgrade to etcd " + fix + " or later."
+		switch {
+		case !c.TolerateKnownBugs:
+			f := v.finding()
+			f.Do = remedy
+			j.findings.fail(CheckClients, f, "%s. This matches the known bug %s of etcd %s", f.Text, name, c.Etcd)
+		case !slices.Contains(j.toleratedBugs, name):
+			j.toleratedBugs = append(j.toleratedBugs, name)
+			j.findings.hazards = append(j.findings.hazards, Finding{
+				Kind:     Hazard,
+				Outcome:  Intact,
+				Member:   v.Member,
+				Revision: v.Revision,
+				Text: fmt.Sprintf("a watch on %s showed the known bug %s of etcd %s (%s), which does not affect the stored data",
+					v.Member, name, c.Etcd, bug.title),
+				Do: remedy,
+			})
+		}
+	}
+}

@@ -1,0 +1,62 @@
+package verify
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestKnownBugIsAHazardOnlyIfTheBuildIsNotUnderTest(t *testing.T) {
+	for name, c := range map[string]struct {
+		etcd     string
+		tolerate bool
+		symptom  Symptom
+		want     Outcome
+		bug      string
+	}{
+		"a runbook on an affected release": {"3.4.23", true, EarlyProgress, Intact, "etcd#15220"},
+		"an affected build":                {"3.4.23", false, EarlyProgress, Damaged, "etcd#15220"},
+		"the release with the fix":         {"3.4.25", true, EarlyProgress, Damaged, ""},
+		"a later minor version":            {"3.5.7", true, WentBack, Intact, "etcd#15271"},
+		"a minor version without the bug":  {"3.6.0", true, EarlyProgress, Damaged, ""},
+		"a pre-release":                    {"3.6.1-rc.0", true, BeforeStart, Intact, "etcd#20221"},
+		"the second bug with a symptom":    {"3.5.17", true, FirstDeleteMissed, Intact, "etcd#19179"},
+		"a different symptom":              {"3.4.23", true, "", Damaged, ""},
+		"an unknown version":               {"", true, EarlyProgress, Damaged, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(seeded(3), ordinary)
+			w.ev.Clients = &Clients{Reads: 1, Etcd: c.etcd, TolerateKnownBugs: c.tolerate, Violations: []Violation{
+				{Kind: WatchOrder, Symptom: c.symptom, Member: "m1", Text: "too late"},
+				{Kind: WatchGap, Symptom: c.symptom, Member: "m2", Text: "never"},
+			}}
+			v := judged(t, w)
+			reported := v.Findings
+			if c.want == Intact {
+				reported = v.Hazards
+			}
+			if v.Outcome != c.want || len(reported) == 0 || len(v.Hazards) > 1 {
+				t.Fatalf("got %s with %+v and the hazards %+v, want %s", v.Outcome, v.Findings, v.Hazards, c.want)
+			}
+			f := reported[0]
+			if known := c.bug != ""; !strings.Contains(f.Text, c.bug) || strings.Contains(f.Text, "etcd#") != known || (f.Do != "") != known {
+				t.Errorf("got %+v, want the bug %q and its remedy", f, c.bug)
+			}
+			if claim := claimNamed(t, v, CheckClients); c.want == Intact && !strings.Contains(claim.Text, c.bug) {
+				t.Errorf("got %+v, want the claim to mention the bug", claim)
+			}
+			if combined := (Verdict{Outcome: Intact}).With(Afterwards{Verdict: v}); len(combined.Hazards) != len(v.Hazards) {
+				t.Errorf("got the hazards %+v after a crash test, want %+v", combined.Hazards, v.Hazards)
+			}
+		})
+	}
+}
+
+func TestKnownBugExcusesNoOtherViolation(t *testing.T) {
+	w := newWorld(seeded(3), ordinary)
+	w.ev.Clients = &Clients{Reads: 1, Etcd: "3.4.23", TolerateKnownBugs: true, Violations: []Violation{
+		{Kind: WatchOrder, Symptom: EarlyProgress, Member: "m1"}, {Kind: StaleRead, Member: "m1"},
+	}}
+	if v := judged(t, w); v.Outcome != Damaged || len(v.Findings) != 1 || v.Findings[0].Kind != StaleRead {
+		t.Errorf("got %s with %+v, want a failure because of the read", v.Outcome, v.Findings)
+	}
+}
