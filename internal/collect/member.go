@@ -14,6 +14,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/internal/sys/keypage"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
 // ErrBehind is returned by ReadBack if the member has not reached the requested revision.
@@ -43,8 +44,8 @@ type ReadSpec struct {
 	// MarkerKey is a key that the caller has written after Revision. Its watch event marks the end of the history. It is required if History
 	// is set.
 	MarkerKey string
-	// HashOptional accepts a member that has been compacted at Revision and refuses to hash it, as etcd 3.4 does (HashByRev in
-	// mvcc/kvstore.go).
+	// HashOptional accepts a member that has been compacted at Revision and refuses to hash it, if its etcd version is known to do so. See
+	// verify.RefusesCompactedHash.
 	HashOptional bool
 }
 
@@ -119,8 +120,12 @@ func (r *memberReader) readKeyspaceAndHash(ctx context.Context) error {
 	}
 	hash, err := getHash()
 	if r.spec.HashOptional && errors.Is(err, rpctypes.ErrCompacted) {
-		r.result.NoHash = true
-		return nil
+		status, statusErr := r.client.Status(ctx, r.client.Endpoints()[0])
+		if statusErr == nil && verify.RefusesCompactedHash(status.Version) {
+			r.result.NoHash = true
+			return nil
+		}
+		err = errors.Join(err, statusErr)
 	}
 	if err == nil {
 		err = r.recordHash(hash)

@@ -21,20 +21,32 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// refusesHash imitates etcd 3.4 after a revision bump.
-type refusesHash struct{ clientv3.Maintenance }
+// refusesHash imitates an etcd version that refuses to hash the revision to which it was bumped.
+type refusesHash struct {
+	clientv3.Maintenance
+	version string
+}
 
 func (refusesHash) HashKV(context.Context, string, int64) (*clientv3.HashKVResponse, error) {
 	return nil, rpctypes.ErrCompacted
 }
 
-func TestReadBackAcceptsARefusedHashOnlyIfAskedTo(t *testing.T) {
+func (r refusesHash) Status(context.Context, string) (*clientv3.StatusResponse, error) {
+	return &clientv3.StatusResponse{Version: r.version}, nil
+}
+
+func TestReadBackAcceptsARefusedHashOnlyFromOldReleasesAndIfAskedTo(t *testing.T) {
 	client := loadtest.StartMember(t).Dial(t)
-	client.Maintenance = refusesHash{client.Maintenance}
-	for _, optional := range []bool{false, true} {
-		result, err := ReadBack(t.Context(), client, ReadSpec{Revision: 1, DigestKey: digestKey(), HashOptional: optional})
-		if result.NoHash != optional || errors.Is(err, rpctypes.ErrCompacted) == optional {
-			t.Errorf("optional %t: got %+v and error %v", optional, result, err)
+	maintenance := client.Maintenance
+	for version, isOld := range map[string]bool{
+		"3.4.23": true, "3.5.9": true, "3.4.27": false, "3.5.10": false, "3.6.0": false, "3.7.5": false, "": false,
+	} {
+		client.Maintenance = refusesHash{Maintenance: maintenance, version: version}
+		for _, optional := range []bool{false, true} {
+			result, err := ReadBack(t.Context(), client, ReadSpec{Revision: 1, DigestKey: digestKey(), HashOptional: optional})
+			if want := optional && isOld; result.NoHash != want || errors.Is(err, rpctypes.ErrCompacted) == want {
+				t.Errorf("etcd %q, optional %t: got %+v and error %v", version, optional, result, err)
+			}
 		}
 	}
 }
