@@ -91,7 +91,7 @@ func (c *backupCheck) backupReport(bump uint64) *report.Backup {
 			revisionsAhead = c.difference.Revisions
 		}
 		out.Kubernetes = c.contents.Kubernetes
-		out.Advice = spec.KubernetesAdvice(bump, d.spec.UserBackup.Restored != nil, revisionsAhead)
+		out.Advice = spec.KubernetesAdvice(bump, d.spec.UserBackup.Restored != nil, revisionsAhead, d.restoreEtcd.Version)
 	}
 	return out
 }

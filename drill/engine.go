@@ -206,6 +206,9 @@ func (e *engine) step() *report.ScenarioStep { return &e.story[len(e.story)-1] }
 
 // expand returns the elementary steps of a step, and notes their members in the report.
 func (e *engine) expand(ctx context.Context, step scenario.Step) ([]scenario.Step, error) {
+	if err := e.drill.checkStepBump(step); err != nil {
+		return nil, impossibleError{error: err}
+	}
 	var chooseErr error // a failure to ask the members, as opposed to a mistake in the scenario
 	asking := func(ask func(context.Context, []string) (string, error)) func([]string) (string, error) {
 		return func(candidates []string) (name string, _ error) {

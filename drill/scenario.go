@@ -41,6 +41,9 @@ func (s *scenarioRun) run(ctx context.Context) (err error) {
 	if s.scenario, err = spec.ParseScenario(d.spec); err != nil {
 		return err
 	}
+	if err := d.checkStepBumps(s.scenario.Steps); err != nil {
+		return err
+	}
 	d.joiners = s.scenario.Joiners()
 	s.engine = newEngine(d, s.scenario.Zones)
 	if d.spec.App == nil {

@@ -9,6 +9,7 @@ import (
 	"github.com/dustin/go-humanize/english"
 
 	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
@@ -41,8 +42,8 @@ func ClientAdvice(source recovery.Source) (advice []string) {
 
 // KubernetesAdvice returns advice for restoring a Kubernetes backup with too small a revision bump, or nil if the bump is large enough. If
 // isRestored is set, the restore has already happened and the advice is to restart clients. revisionsAhead is the number of revisions by
-// which the running cluster is known to be ahead of the backup.
-func KubernetesAdvice(bump uint64, isRestored bool, revisionsAhead int64) []string {
+// which the running cluster is known to be ahead of the backup. etcd is the version to restore on, or "" if it is unknown.
+func KubernetesAdvice(bump uint64, isRestored bool, revisionsAhead int64, etcd string) []string {
 	// Recommend the smallest multiple of the usual bump that exceeds revisionsAhead.
 	recommended := uint64(recovery.UsualBump * (1 + revisionsAhead/recovery.UsualBump))
 	if bump >= recommended {
@@ -57,6 +58,9 @@ func KubernetesAdvice(bump uint64, isRestored bool, revisionsAhead int64) []stri
 	}
 	if isRestored {
 		return []string{risk + ". Restart the API servers, then the controller managers, schedulers, kubelets and all other watch clients."}
+	}
+	if verify.LacksBump(etcd) {
+		return []string{risk + ". Use `etcd-drill restore`, which prevents this."}
 	}
 	return []string{fmt.Sprintf("%s. Use `etcd-drill restore`, which prevents this, or pass --bump-revision %d --mark-compacted to "+
 		"etcdutl snapshot restore.", risk, recommended)}

@@ -135,7 +135,7 @@ func (p procedure) bumpNotes() []string {
 	notes := []string{fmt.Sprintf("The revision is bumped by %d, so that watch clients detect the restore. This compacts the "+
 		"history, so earlier revisions can no longer be read. Use --no-bump to keep them.", bump)}
 	if p.source.Kubernetes {
-		notes = append(notes, KubernetesAdvice(bump, false, 0)...)
+		notes = append(notes, KubernetesAdvice(bump, false, 0, p.Etcd)...)
 	}
 	return notes
 }

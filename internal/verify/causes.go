@@ -111,7 +111,7 @@ func (r ExternalRecovery) remedy(kind Kind) string {
 	case Missing, Undeleted, Changed, Torn, Phantom, Diverged, NotRestored, StaleID, WrongID:
 		return r.restoreAdvice()
 	case Rewound:
-		return bumpRemedy + "."
+		return r.bumpRemedy() + "."
 	case Foreign:
 		return "Back up the cluster at DRILL_ENDPOINTS, and restore the backup in DRILL_STORE."
 	case Twice:

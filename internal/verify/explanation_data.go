@@ -191,7 +191,7 @@ func (j *judge) explainChanged(v Verdict) *Explanation {
 	case f.Kind == Twice:
 		e.Next = j.ev.externalRecovery().remedy(Twice)
 	case j.ev.Runbook != nil:
-		e.Next = j.nextRestore("Restore every member from an unmodified snapshot, and let etcdutl check its hash.")
+		e.Next = j.nextRestore("Restore every member from an unmodified snapshot, without --skip-hash-check.")
 	case j.ev.Source != nil && j.findings.failures[CheckPrefix] > 0:
 		e.Next = "The backup itself has wrong data. Restore an earlier backup, or one from a different member."
 	}

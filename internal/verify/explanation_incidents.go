@@ -30,7 +30,7 @@ func (v Verdict) explainLostWrites(isExternal bool) *Explanation {
 }
 
 // checkToken is the next step if the members respond with an unexpected cluster ID.
-const checkToken = "Check that etcdutl applies --initial-cluster-token, and that no other cluster runs at the members' addresses."
+const checkToken = "Check that the restore applies --initial-cluster-token, and that no other cluster runs at the members' addresses."
 
 // explainNotServing explains a cluster that does not serve clients, if the run has recorded what it observed.
 func explainNotServing(incidents []Incident) *Explanation {

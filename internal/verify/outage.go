@@ -10,8 +10,17 @@ import (
 // election, during which linearizable reads fail for up to 1.5 s.
 const minOutage = 3 * time.Second
 
-// bumpRemedy tells the operator how to keep the revision from going backwards in a restore.
-const bumpRemedy = "Restore with --bump-revision 1000000000 --mark-compacted"
+// bumpRemedy tells the operator how to keep the revision from going backwards in a restore, with the etcd version that the recovered
+// members run. r may be nil.
+func (r *ExternalRecovery) bumpRemedy() string {
+	for _, m := range cmp.Or(r, &ExternalRecovery{}).Members {
+		if LacksBump(m.Version) {
+			return "Restore with `etcd-drill restore`, because etcd " + m.Version + " cannot bump the revision, " +
+				"or restart all watch clients after a restore"
+		}
+	}
+	return "Restore with --bump-revision 1000000000 --mark-compacted"
+}
 
 // checkOutage checks that quorum loss was observed, and that the survivors still did everything that needs no quorum. If there are no
 // survivors, it is enough that all members were seen to exit.
@@ -52,7 +61,7 @@ func (j *judge) checkCanary() {
 	case j.ref.renumbered: // the revisions are unrelated to the old cluster's
 		j.findings.hazard("watch clients will miss changes: the restored cluster continues at revision %d, "+
 			"but the old cluster had reached revision %d. %s",
-			c.Revision, j.ref.revision, bumpRemedy)
+			c.Revision, j.ref.revision, j.ev.Runbook.bumpRemedy())
 	default:
 		j.findings.fail(CheckCanary, f, "a new write was assigned revision %d, which is not above the restore point (revision %d)",
 			c.Revision, j.ref.revision)

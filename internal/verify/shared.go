@@ -42,7 +42,7 @@ func (j *judge) checkShared() {
 	}
 	if firstWrite <= j.index.maxRevision {
 		j.findings.hazard("watch clients will miss changes: the restored cluster continues at revision %d, but clients had seen revision %d. %s",
-			firstWrite, j.index.maxRevision, bumpRemedy)
+			firstWrite, j.index.maxRevision, j.ev.Runbook.bumpRemedy())
 	}
 }
 
