@@ -168,7 +168,10 @@ func differingKeys(views []memberView) []string {
 		return !slices.ContainsFunc(views[1:], func(v memberView) bool { return describe(v, key) != describe(views[0], key) })
 	})
 	if len(keys) == 0 {
-		return []string{"The members have the same keys, values, versions and leases."}
+		return []string{
+			"The members have the same keys, and each key has the same value, version and lease ID.",
+			"This comparison does not include the leases themselves, users, roles or alarms.",
+		}
 	}
 	shown := keys[:min(len(keys), shownDifferences)]
 	lines := []string{fmt.Sprintf("Keys that differ (%d of %d):", len(shown), len(keys))}

@@ -33,3 +33,11 @@ func TestDivergenceShowsOnlyWhatDiffers(t *testing.T) {
 		}
 	}
 }
+
+func TestDivergenceSaysWhatItDidNotCompare(t *testing.T) {
+	keys := map[ledger.Key]ledger.Record{"/leased": {Key: "/leased", Lease: 7}}
+	got := describeViews([]memberView{{name: "m1", keys: keys}, {name: "m2", keys: keys}})
+	if !strings.Contains(got, "does not include the leases") {
+		t.Errorf("want no claim about the leases, got:\n%s", got)
+	}
+}

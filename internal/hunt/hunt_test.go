@@ -233,6 +233,32 @@ func TestIssueShowsDifferencesAndErrorsBeforeWarnings(t *testing.T) {
 	}
 }
 
+func TestIssueListsRestartsAndReceivedSnapshots(t *testing.T) {
+	r := failed(t, "--seed 1", verify.Finding{Kind: verify.Missing, Member: "m2"})
+	folder := artifacts.Folder(r.Report.Folder)
+	for node, text := range map[string]string{
+		"m2": `{"level":"info","ts":"T1","msg":"starting an etcd server"}
+{"level":"info","ts":"T2","msg":"starting an etcd server"}
+{"level":"info","ts":"T3","msg":"applying snapshot"}
+{"level":"info","ts":"T4","msg":"applied snapshot"}`,
+		"m3": `2027-01-01 13:38:12.218478 I | etcdmain: etcd Version: 3.4.23
+2027-01-01 13:38:15.993713 I | etcdserver: applying snapshot at index 0...`,
+	} {
+		path := folder.EtcdLog(node)
+		if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(text), 0o600)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	h := New(nil)
+	add(t, h, r)
+	issue := strings.Join(strings.Fields(read(t, h.Result().Findings[0].IssueFile)), " ")
+	const want = "m2: T1 started T2 restarted T3 received a Raft snapshot " +
+		"m3: 2027-01-01 13:38:12.218478 started 2027-01-01 13:38:15.993713 received a Raft snapshot ###"
+	if !strings.Contains(issue, want) {
+		t.Errorf("the issue lacks %q:\n%s", want, issue)
+	}
+}
+
 func TestInvalidKnownFiles(t *testing.T) {
 	const valid = "- {kind: lost, from: 3.7.4, link: a, reason: b}"
 	for _, change := range [][2]string{

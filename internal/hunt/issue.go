@@ -85,6 +85,9 @@ func (g *group) writeIssue() error {
 	if f.run.differences != "" && f.Kind == verify.Diverged {
 		parts = append(parts, "### Differences between the members", code(f.run.differences))
 	}
+	if starts := describeStarts(f.run.logs); starts != "" {
+		parts = append(parts, "### Restarts and received Raft snapshots", "According to the members' saved logs:", code(starts))
+	}
 	parts = append(parts, "### Relevant log output")
 	parts = append(parts, f.excerpts(f.run.logs)...)
 	return errors.Join(g.writeScenario(), writeFile(g.issuePath(), strings.Join(parts, "\n\n")+"\n"))
