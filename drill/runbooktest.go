@@ -170,7 +170,7 @@ func (t *runbookTest) copyOldData(ctx context.Context) (err error) {
 }
 
 // applyVariation sets the layout that the runbook must recover. If Spec.Disaster simulates a lost member that returns, it also
-// restarts one victim, which has no quorum.
+// restarts one victim, which has no quorum, and waits until it is running.
 func (t *runbookTest) applyVariation(ctx context.Context) (err error) {
 	d := t.drill
 	outage := t.recovery.Outage
@@ -183,7 +183,12 @@ func (t *runbookTest) applyVariation(ctx context.Context) (err error) {
 	if d.spec.Variation() != spec.OldReturns {
 		return nil
 	}
-	return outage.members(outage.Victims)[0].Start(ctx)
+	returning := outage.members(outage.Victims)[0]
+	if err := returning.Start(ctx); err != nil {
+		return err
+	}
+	_, err = collect.AwaitOldMember(ctx, returning, outage.cluster.ID(), d.originalEtcd.Version, d.opts.ReadyWithin)
+	return err
 }
 
 // recoverAgain deletes all keys in the restored cluster, kills its members and runs the runbook a second time. A runbook that reuses the

@@ -2,6 +2,7 @@ package drill
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"time"
@@ -10,7 +11,9 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/act/userscript"
 	"github.com/etcd-drill/etcd-drill/internal/collect"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
+	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 	"github.com/etcd-drill/etcd-drill/internal/sys/exitcause"
+	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
 // backupCommandError means that the user's backup command did not produce a backup.
@@ -48,19 +51,52 @@ func (t *runbookTest) runBackupCommand(ctx context.Context, cluster *harness.Clu
 	timeoutErr := &backupCommandError{reason: fmt.Sprintf("%s did not finish within %s", name, timeout)}
 	ctx, cancel := context.WithTimeoutCause(ctx, timeout, timeoutErr)
 	defer cancel()
+	if variation := d.spec.Variation(); variation == spec.CutBackup || variation == spec.DamagedBackup {
+		return t.takeBackupsWithUnusable(ctx, cluster, script, name)
+	}
+	return t.takeUsableBackup(ctx, cluster, script, name)
+}
+
+// takeUsableBackup takes a backup that the runbook may restore, and records the revision that it must contain.
+func (t *runbookTest) takeUsableBackup(ctx context.Context, cluster *harness.Cluster, script userscript.Script, name string) (err error) {
+	if t.minBackupRevision, err = collect.MinRevision(ctx, cluster); err != nil {
+		return err
+	}
+	return t.takeBackup(ctx, script, name)
+}
+
+// takeBackupsWithUnusable takes a series of backups, of which the newest is truncated or corrupt. It returns an error if the previous one
+// does not remain, because no runbook could then recover the cluster.
+func (t *runbookTest) takeBackupsWithUnusable(ctx context.Context, cluster *harness.Cluster, script userscript.Script, name string) error {
+	store := userscript.Store(t.drill.storeDir())
 	runs := 1
-	if d.spec.Variation() == spec.CutBackup {
+	if t.drill.spec.Variation() == spec.CutBackup {
 		runs = 2 // so that restoring the oldest backup differs from restoring the newest complete one
 	}
+	var before, after map[string]userscript.FileState // around the last usable backup
 	for range runs {
-		if t.minBackupRevision, err = collect.MinRevision(ctx, cluster); err != nil {
-			return err
+		before = after
+		err := t.takeUsableBackup(ctx, cluster, script, name)
+		if err == nil {
+			after, err = store.Files()
 		}
-		if err := t.takeBackup(ctx, script, name); err != nil {
+		if err == nil { // file names often contain the time in seconds
+			err = await.Pause(ctx, time.Until(time.Now().Truncate(time.Second).Add(time.Second)))
+		}
+		if err != nil {
 			return err
 		}
 	}
-	return t.addUnusableBackup(ctx, script, name)
+	if err := t.addUnusableBackup(ctx, script, name); err != nil {
+		return err
+	}
+	lost, err := store.Lost(before, after)
+	if lost != "" {
+		return fmt.Errorf("the disaster %s needs an intact previous backup, but the last run of %s replaced or removed that backup (%s). "+
+			"Keep earlier backups, and give each one its own file name, for example with the time in seconds",
+			t.drill.spec.Disaster, name, shell.Path(lost))
+	}
+	return err
 }
 
 // takeBackup runs the backup command once, and checks that it succeeded and that the backup directory, $DRILL_STORE, is not empty.
@@ -85,30 +121,31 @@ func (t *runbookTest) takeBackup(ctx context.Context, script userscript.Script, 
 	return nil
 }
 
-// addUnusableBackup takes a newer backup and truncates or corrupts it, if Spec.Disaster calls for that.
+// addUnusableBackup takes a newer backup and truncates or corrupts it, depending on Spec.Disaster.
 func (t *runbookTest) addUnusableBackup(ctx context.Context, script userscript.Script, name string) error {
 	store := userscript.Store(t.drill.storeDir())
-	switch t.drill.spec.Variation() {
-	case spec.CutBackup:
+	if t.drill.spec.Variation() == spec.CutBackup {
 		wrote, err := script.RunTruncated(ctx, store)
+		if errors.Is(err, userscript.ErrNotTruncated) {
+			return fmt.Errorf("the disaster %s needs a truncated backup, but %w. Let %s write the backup itself",
+				t.drill.spec.Disaster, err, name)
+		}
 		if err != nil || wrote { // the command does not have to notice that it was cut short
 			return err
 		}
 		return errNoNewBackup
-	case spec.DamagedBackup:
-		before, err := store.Files()
-		if err != nil {
-			return err
-		}
-		if err := t.takeBackup(ctx, script, name); err != nil {
-			return err
-		}
-		if corrupted, err := store.Damage(before); err != nil || corrupted > 0 {
-			return err
-		}
-		return errNoNewBackup
 	}
-	return nil
+	before, err := store.Files()
+	if err != nil {
+		return err
+	}
+	if err := t.takeBackup(ctx, script, name); err != nil {
+		return err
+	}
+	if corrupted, err := store.Damage(before); err != nil || corrupted > 0 {
+		return err
+	}
+	return errNoNewBackup
 }
 
 // backupCommandTimeout returns 2 minutes, or half of the run's remaining time if that is shorter.

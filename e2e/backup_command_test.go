@@ -132,6 +132,20 @@ var _ = Describe("user-supplied backup and restore scripts", Label("cli", "etcd"
 		Entry("because it hangs", Label("full"), "setsid sleep 1000 & sleep 1000", "did not finish", "--timeout", "60s"),
 	)
 
+	DescribeTable("have no verdict if the unusable backup replaces the previous one",
+		func(ctx SpecContext, disaster string) {
+			u := processUser()
+			save := u.put("save.sh", []byte("#!/bin/sh\ncat "+absolute(kubernetesBackup)+" >store/today.db\n"))
+			Expect(os.Chmod(save, 0o700)).To(Succeed())
+			p := u.run("rehearse", "--keys", "300", "--disaster", disaster, "--backup-command", save, "--runbook", absolute("testdata/restore.sh"))
+			p.expectExit(ctx, 2)
+			Expect(p.report().Failure).To(ContainSubstring("today.db"))
+			p.expectNothingLeft(ctx)
+		},
+		Entry("when it is corrupt", "damaged-backup"),
+		Entry("when it is truncated", Label("full"), "cut-backup"),
+	)
+
 	It("do not leak passwords or keys into the run's logs", func(ctx SpecContext) {
 		u := processUser()
 		save := u.put("save.sh", []byte("#!/bin/sh\necho password: $DRILL_PASSWORD.; cat $DRILL_KEY; exit 1\n"))

@@ -115,19 +115,26 @@ func kill(ctx context.Context, m *harness.Member) error {
 	return err
 }
 
+// AwaitOldMember waits until a restarted member of the old cluster responds on its peer port, which it does even without quorum. It
+// returns the cluster ID in the response. version is the etcd version to send in the request.
+func AwaitOldMember(
+	ctx context.Context, m *harness.Member, old identity.ClusterID, version string, timeout time.Duration,
+) (identity.ClusterID, error) {
+	request := await.Request{Name: "old member " + m.Name() + " to respond on its peer port", Patience: timeout}
+	return await.Get(ctx, request, func(ctx context.Context) (identity.ClusterID, error) {
+		resp, err := m.AskAsPeer(ctx, old, version)
+		return resp.As, err
+	})
+}
+
 // observeOldMember waits until the old member responds on its peer port, which proves that it is running, and then polls its client port
 // for fenceWindow.
 //
 // If the old cluster had a single member, that member has quorum on its own, so it elects itself and serves clients. It is then only
 // required to keep the old cluster ID. It has no peer to contact, so the observation ends as soon as it serves a client.
 func (c FenceCheck) observeOldMember(ctx context.Context, m *harness.Member, fence *verify.Fence) error {
-	peerPortUp := await.Request{Name: "old member " + m.Name() + " to respond on its peer port", Patience: c.StartTimeout}
-	err := await.Retry(ctx, peerPortUp, func(ctx context.Context) error {
-		resp, err := m.AskAsPeer(ctx, c.Old.ID(), c.Version)
-		fence.OldAnsweredAs = resp.As
-		return err
-	})
-	if err != nil {
+	var err error
+	if fence.OldAnsweredAs, err = AwaitOldMember(ctx, m, c.Old.ID(), c.Version, c.StartTimeout); err != nil {
 		return fmt.Errorf("check fencing: %w", err)
 	}
 	if c.OnRunning != nil {

@@ -48,7 +48,13 @@ func Disasters() []Disaster {
 		{Name: "all-wiped", Text: "all machines are lost with their data", Fault: "wipe", Lose: faults.All},
 		{Name: "power-lost", Text: "all machines lose power", Fault: "lose-power", Lose: faults.All},
 		{Name: "quorum-frozen", Text: "2 of 3 members hang and may resume", Fault: "pause", Lose: faults.Quorum},
-		{Name: "defragmenting", Text: "members are killed during a defragmentation", Fault: "kill", Lose: faults.All, During: Defragmentation},
+		{
+			Name:   "defragmenting",
+			Text:   "members are killed during or just after a defragmentation",
+			Fault:  "kill",
+			Lose:   faults.All,
+			During: Defragmentation,
+		},
 		{Name: "one-member", Text: "the only member is lost with its data", Members: 1, Fault: "wipe", Lose: faults.All},
 		{Name: "five-members", Text: "3 of 5 members are killed", Members: 5, Fault: "kill", Lose: faults.Quorum},
 		{Name: "other-size", Text: "a cluster of 3 is restored with 5 members", Fault: "kill", Lose: faults.Quorum, RestoreMembers: 5},
@@ -62,7 +68,7 @@ func Disasters() []Disaster {
 		},
 		{
 			Name:      "cut-backup",
-			Text:      "the third backup is truncated, but the first two are intact",
+			Text:      "the newest backup is truncated, but the previous one is intact",
 			Fault:     "kill",
 			Lose:      faults.Quorum,
 			Variation: CutBackup,

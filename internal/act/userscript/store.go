@@ -2,6 +2,7 @@ package userscript
 
 import (
 	"bytes"
+	"cmp"
 	"compress/gzip"
 	"context"
 	"crypto/sha256"
@@ -13,7 +14,9 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"time"
+	"unicode/utf8"
 )
 
 // Store is the directory to which the user's backup command writes its backups.
@@ -25,6 +28,8 @@ type FileState struct {
 	modTime time.Time
 	// digest is the digest of the file, and plainDigest that of its decompressed contents. Both are zero if the file is unreadable.
 	digest, plainDigest [sha256.Size]byte
+	// hasValues is set if the decompressed contents include values of the workload, and isBinary if they are not text.
+	hasValues, isBinary bool
 }
 
 // stateOf returns the current state of a regular file.
@@ -36,8 +41,16 @@ func stateOf(path string, info fs.FileInfo) (FileState, error) {
 	}
 	state.size = int64(len(data)) // a backup tool may have appended to the file since info was read
 	state.digest = sha256.Sum256(data)
-	state.plainDigest = sha256.Sum256(decompressed(data))
+	plain := decompressed(data)
+	state.plainDigest = sha256.Sum256(plain)
+	state.hasValues = workloadValue.Match(plain)
+	state.isBinary = !utf8.Valid(plain)
 	return state, err
+}
+
+// isPrefixOf reports whether data starts with the file's contents, as it does after the file has been appended to.
+func (f FileState) isPrefixOf(data []byte) bool {
+	return f.size > 0 && int64(len(data)) >= f.size && sha256.Sum256(data[:f.size]) == f.digest
 }
 
 // decompressed returns the contents of gzip data. It returns any other data unchanged.
@@ -91,9 +104,15 @@ const corruptEvery = 5
 // was merely renamed is not among them.
 func (s Store) writtenFiles(before map[string]FileState) (map[string]FileState, error) {
 	files, err := s.Files()
+	return withoutUnchanged(files, before), err
+}
+
+// withoutUnchanged returns the files whose states are not among those in before.
+func withoutUnchanged(files, before map[string]FileState) map[string]FileState {
 	earlier := slices.Collect(maps.Values(before))
-	maps.DeleteFunc(files, func(_ string, state FileState) bool { return slices.Contains(earlier, state) })
-	return files, err
+	changed := maps.Clone(files)
+	maps.DeleteFunc(changed, func(_ string, state FileState) bool { return slices.Contains(earlier, state) })
+	return changed
 }
 
 // withoutRotated returns the files that are not copies of earlier files, or all of them if the backup only repeats earlier contents.
@@ -138,9 +157,7 @@ func (s Store) latestFiles(before map[string]FileState) ([]string, error) {
 		if ignoreNotExist(err) != nil {
 			return nil, err
 		}
-		old := before[path]
-		wasAppendedTo := old.size > 0 && int64(len(data)) >= old.size && sha256.Sum256(data[:old.size]) == old.digest
-		if err == nil && !wasAppendedTo && holdsBackup(data, newStates) {
+		if err == nil && !before[path].isPrefixOf(data) && holdsBackup(data, newStates) {
 			latest = append(latest, path)
 		}
 	}
@@ -210,8 +227,58 @@ func overwrite(path string, data []byte) error {
 	return errors.Join(os.Chmod(path, info.Mode()|0o200), os.WriteFile(path, data, 0o600), os.Chmod(path, info.Mode()))
 }
 
+// minBinaryBackup is the size from which a binary file without recognizable values counts as a compressed or encrypted backup.
+const minBinaryBackup = 4096
+
+// Lost returns the name of a backup's file if the store no longer has that backup, and "" if it does. before and after are the results of
+// Files around the run that took the backup. The backup may have been renamed, copied, compressed with gzip or appended to since then.
+//
+// A backup's format is unknown, so its files are those with values of the workload and large binary ones, or else the largest file. Logs
+// and checksum files are not among them. The backup is lost if none of its files remains.
+func (s Store) Lost(before, after map[string]FileState) (name string, err error) {
+	written := withoutRotated(withoutUnchanged(after, before), before)
+	if len(written) == 0 { // the previous run's backup is the latest
+		written = after
+	}
+	current, err := s.Files()
+	if err != nil || len(written) == 0 {
+		return "", err
+	}
+	largest := func(paths []string) string {
+		return slices.MaxFunc(paths, func(a, b string) int { return cmp.Compare(written[a].size, written[b].size) })
+	}
+	all := slices.Sorted(maps.Keys(written))
+	paths := slices.DeleteFunc(slices.Clone(all), func(path string) bool { return !written[path].looksLikeBackup() })
+	if len(paths) == 0 {
+		paths = []string{largest(all)}
+	}
+	if slices.ContainsFunc(paths, func(path string) bool { return written[path].remains(path, current) }) {
+		return "", nil
+	}
+	return filepath.Rel(string(s), largest(paths))
+}
+
+func (f FileState) looksLikeBackup() bool {
+	return f.hasValues || f.isBinary && f.size >= minBinaryBackup
+}
+
+// remains reports whether the contents of the file, which was at path, are among the current files.
+func (f FileState) remains(path string, current map[string]FileState) bool {
+	for _, other := range current {
+		if other.plainDigest == f.plainDigest {
+			return true
+		}
+	}
+	data, err := os.ReadFile(path)
+	return err == nil && f.isPrefixOf(data)
+}
+
+// ErrNotTruncated means that a backup command has written a file that exceeds its file size limit.
+var ErrNotTruncated = errors.New("the file size limit did not affect the process that writes the backup")
+
 // RunTruncated runs the backup command so that its writes fail partway, as on a full disk. tried is false if the command succeeded without
-// writing to the store. A failed command always counts as an attempt, because it may have removed its partial output.
+// writing to the store. A failed command always counts as an attempt, because it may have removed its partial output. The error is
+// ErrNotTruncated if the command succeeded and the limit had no effect, for example because a server wrote the file.
 func (s Script) RunTruncated(ctx context.Context, store Store) (tried bool, err error) {
 	before, err := store.Files()
 	if err != nil {
@@ -223,13 +290,23 @@ func (s Script) RunTruncated(ctx context.Context, store Store) (tried bool, err 
 		return true, err
 	}
 	written, err := store.writtenFiles(before)
+	var exceeded, truncated bool
+	for path, file := range withoutRotated(written, before) {
+		_, existed := before[path] // a process from an earlier run has no limit, and may append to its files
+		exceeded = exceeded || !existed && file.size > truncateBytes
+		truncated = truncated || file.size == truncateBytes
+	}
+	if err == nil && exceeded && !truncated {
+		err = ErrNotTruncated
+	}
 	return len(written) > 0, err
 }
 
-// truncateBlocks is the file size limit for a truncated backup, in 512-byte blocks. It is smaller than any etcd database.
-const truncateBlocks = "32"
+// truncateBytes is the file size limit for a truncated backup. It is smaller than any etcd database.
+const truncateBytes = 16 << 10
 
 // WithFileSizeLimit wraps a command with a file size limit, so that the files that it writes are truncated, as on a full disk.
 func WithFileSizeLimit(command []string) []string {
-	return append([]string{"/bin/sh", "-c", `ulimit -f "$0" && exec "$@"`, truncateBlocks}, command...)
+	const blockBytes = 512 // the unit of ulimit
+	return append([]string{"/bin/sh", "-c", `ulimit -f "$0" && exec "$@"`, strconv.Itoa(truncateBytes / blockBytes)}, command...)
 }

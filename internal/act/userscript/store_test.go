@@ -144,3 +144,52 @@ func TestDamageSparesEarlierIncrementsThatGrowWhileTheyAreRead(t *testing.T) {
 		t.Errorf("the earlier increments are %q, %v, want them unchanged", got, err)
 	}
 }
+
+func TestLostFindsOutWhetherThePreviousBackupRemains(t *testing.T) {
+	const first, second = "printf 'w01 s000001 old'", "printf 'w01 s000002 new'"
+	const opaque = "head -c 5000 /dev/urandom"
+	for name, test := range map[string]struct{ previous, newest, want string }{
+		"new names":               {first + " >1.db", second + " >2.db", ""},
+		"rotation with mv":        {first + " >new.db", "mv new.db old.db; " + second + " >new.db", ""},
+		"rotation with gzip":      {first + " >new.db", "gzip new.db; " + second + " >new.db", ""},
+		"a growing increment":     {first + " >1.log", second + " >>1.log; " + second + " >2.db", ""},
+		"a scratch file":          {first + " >tmp.db; " + opaque + " >1.enc", second + " >tmp.db; " + opaque + " >2.enc", ""},
+		"the same name":           {first + " >day.db", second + " >day.db", "day.db"},
+		"the same name, and logs": {first + " >day.db; echo ok >1.log", second + " >day.db; echo ok >2.log", "day.db"},
+		"encrypted, and logs":     {opaque + " >day.enc; echo ok >1.log", opaque + " >day.enc", "day.enc"},
+		"a long log":              {first + " >day.db; seq 99 >log", second + " >day.db; seq 99 >>log", "day.db"},
+		"pruned":                  {first + " >1.db", "rm 1.db; " + second + " >2.db", "1.db"},
+		"one growing archive":     {first + " >all.tar", second + " >>all.tar", "all.tar"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			store := Store(t.TempDir())
+			run := func(script string) {
+				command := exec.CommandContext(t.Context(), "/bin/sh", "-ec", script)
+				command.Dir = string(store)
+				if output, err := command.CombinedOutput(); err != nil {
+					t.Fatalf("%s: %v: %s", script, err, output)
+				}
+			}
+			run(test.previous)
+			files, err := store.Files()
+			run(test.newest)
+			_, damageErr := store.Damage(files)
+			lost, lostErr := store.Lost(nil, files)
+			if err := errors.Join(err, damageErr, lostErr); err != nil || lost != test.want {
+				t.Errorf("got %q, %v, want %q", lost, err, test.want)
+			}
+		})
+	}
+}
+
+func TestRunTruncatedDetectsABackupThatEscapesTheLimit(t *testing.T) {
+	script := shellScript(t, "mv saved-by-a-server store/new")
+	store := filepath.Join(script.Dir, "store")
+	err := errors.Join(os.Mkdir(store, 0o700), os.WriteFile(filepath.Join(script.Dir, "saved-by-a-server"), make([]byte, 100_000), 0o600))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := script.RunTruncated(t.Context(), Store(store)); !errors.Is(err, ErrNotTruncated) {
+		t.Errorf("got %v, want %v", err, ErrNotTruncated)
+	}
+}
