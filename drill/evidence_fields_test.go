@@ -99,7 +99,7 @@ func otherFields() map[string]string {
 		"SnapshotFacts":  "Hash Revision Keys SizeBytes",
 
 		"Evidence": "Format Witness Source Origin Disarmed Demands Runbook Leaderless ReadBy Incidents Incomplete CrashTested " +
-			"CrashTestSkipped Ledgers Scenario",
+			"CrashTestSkipped Ledgers Scenario ElectionTimeout",
 		"Scenario":      "LastSteps Finished",
 		"Requirement":   "Check Subjects Min Waived WaivedFor",
 		"Base":          "Revision At",
