@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"time"
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/act/readiness"
@@ -154,24 +155,33 @@ func (s *runState) describeDivergence(ctx context.Context) error {
 	return os.WriteFile(d.folder.Divergence(), []byte(collect.DescribeDivergence(ctx, restored.Cluster, d.digestKey)), 0o600)
 }
 
+// lateExitsTimeout limits the search for exits after the run's context has ended.
+const lateExitsTimeout = 30 * time.Second
+
 // recordExits records an incident if members exited unexpectedly after the run's first cluster became ready. The incident then replaces
 // err. Any remaining error is returned, and is attributed to a resource limit if a member's log shows one.
 func (s *runState) recordExits(ctx context.Context, err error) error {
 	d := s.drill
+	interrupted := errors.Is(ctx.Err(), context.Canceled) // a --timeout is context.DeadlineExceeded
+	if ctx.Err() != nil {                                 // the exits may be the reason why the run took so long
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), lateExitsTimeout)
+		defer cancel()
+	}
 	exits := readiness.UnexpectedExits(ctx, d.clusters)
 	wasReady := !d.events.At(EventReady).IsZero() || !d.events.At(EventAgreed).IsZero() // a backup check has no original cluster
-	if ctx.Err() == nil && len(exits) > 0 {
+	if !interrupted && len(exits) > 0 {
 		if rejection := d.rejectedFlag(ctx, wasReady); rejection != nil {
 			return rejection
 		}
-	}
-	if ctx.Err() == nil && len(exits) > 0 && wasReady {
-		err = s.record(readiness.ExitIncident(exits, err))
+		if wasReady {
+			err = s.record(readiness.ExitIncident(exits, err))
+		}
 	}
 	if err == nil {
 		return nil
 	}
-	return attributeToLimit(err, readiness.UnexpectedExits(context.WithoutCancel(ctx), d.clusters))
+	return attributeToLimit(err, exits)
 }
 
 // recordNotServing judges a recovered cluster that does not serve clients. If its members can be read, their data is verified instead,

@@ -5,8 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"time"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 	"github.com/etcd-drill/etcd-drill/internal/sys/exitcause"
 )
 
@@ -61,4 +63,33 @@ func WaitAllExited(ctx context.Context, cluster *harness.Cluster) error {
 	}
 	wg.Wait()
 	return fmt.Errorf("all members exited: %w", errors.Join(errs...))
+}
+
+// crashInterval is the time between two checks of WaitForCrash. Each costs a container engine one request for each member.
+const crashInterval = time.Second
+
+// WaitForCrash waits until a member has exited unexpectedly, and fewer than the given number of members are running. It returns those
+// exits, with the last lines of the logs, or else the cause of ctx's end.
+func WaitForCrash(ctx context.Context, cluster *harness.Cluster, needed int) error {
+	for await.Pause(ctx, crashInterval) == nil {
+		var crashes []error
+		running := 0
+		for _, m := range cluster.Members() {
+			if _, err := m.Endpoint(ctx); err == nil {
+				running++
+				continue
+			}
+			// Unlike Member.Ended, Dial cannot mistake a kill that is in progress for a crash.
+			client, err := m.Dial(ctx)
+			if crash, ok := errors.AsType[*exitcause.ExitError](err); ok {
+				crashes = append(crashes, crash)
+			} else if err == nil {
+				_ = client.Close() // it has not been used
+			}
+		}
+		if crashes != nil && running < needed {
+			return errors.Join(crashes...)
+		}
+	}
+	return context.Cause(ctx)
 }
