@@ -3,6 +3,8 @@ package scenario
 import (
 	"fmt"
 	"strings"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
 // String returns the step as it is written in a file, without the dash. It uses the short form if that is enough.
@@ -32,7 +34,7 @@ func withValue(keyword, value string) string {
 	return keyword + ": " + value
 }
 
-// String returns the scenario as a file.
+// String returns the scenario as a file. An etcd flag that a file cannot set becomes a comment.
 func (s Scenario) String() string {
 	var text strings.Builder
 	if s.Name != "" {
@@ -40,10 +42,13 @@ func (s Scenario) String() string {
 	}
 	var etcdSettings []string
 	for _, setting := range s.Settings {
-		if setting.Flag == "etcd-flag" {
-			etcdSettings = append(etcdSettings, setting.Value)
-		} else {
+		switch {
+		case setting.Flag != "etcd-flag":
 			fmt.Fprintf(&text, "%s: %s\n", setting.Flag, setting.Value)
+		case IsAllowedEtcdFlag(setting.Value):
+			etcdSettings = append(etcdSettings, setting.Value)
+		default:
+			fmt.Fprintf(&text, "# Run with --etcd-flag %s\n", shell.Quote(setting.Value))
 		}
 	}
 	if etcdSettings != nil {

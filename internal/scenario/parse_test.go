@@ -239,3 +239,10 @@ func TestASingleStepMayKeepItsDash(t *testing.T) {
 		t.Errorf("got %q, %v", step, err)
 	}
 }
+
+func TestEtcdFlagThatAFileCannotSetBecomesAComment(t *testing.T) {
+	s := Scenario{Settings: []Setting{{Flag: "etcd-flag", Value: "auto-compaction-retention=7h"}}, Steps: []Step{{Verb: Compact}}}
+	if _, err := Parse(s.String()); err != nil || !strings.Contains(s.String(), "--etcd-flag auto-compaction-retention=7h") {
+		t.Errorf("got %v for:\n%s", err, s)
+	}
+}

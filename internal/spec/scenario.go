@@ -115,8 +115,7 @@ func (s Spec) scenarioTitle() string {
 	return title + s.optionsText()
 }
 
-// ScenarioSettings returns the settings with which a scenario file has the spec's cluster and workload, and the targets. It omits the etcd
-// flags that a file cannot set.
+// ScenarioSettings returns the settings with which a scenario file has the spec's cluster and workload, and the targets.
 func ScenarioSettings(s Spec, goals report.Goals) (settings []scenario.Setting) {
 	add := func(flag string, value any) {
 		settings = append(settings, scenario.Setting{Flag: flag, Value: fmt.Sprint(value)})
@@ -131,7 +130,7 @@ func ScenarioSettings(s Spec, goals report.Goals) (settings []scenario.Setting) 
 	addIf(s.Auth, "auth", true)
 	addIf(s.SeparateWAL, "separate-wal", true)
 	for flag := range strings.FieldsSeq(s.EtcdFlags) {
-		addIf(scenario.IsAllowedEtcdFlag(flag), "etcd-flag", flag)
+		add("etcd-flag", flag)
 	}
 	addIf(s.App == nil, "keys", s.Keys)
 	addIf(s.App == nil, "value-size", s.ValueBytes)
