@@ -27,6 +27,7 @@ func (c *backupCheck) report(runErr error) Report {
 		Source:       string(c.source.Kind),
 		Route:        string(d.spec.RouteOrDefault()),
 		BumpRevision: out.Spec.BumpRevision,
+		EtcdFlags:    out.Spec.EtcdFlags,
 	}
 	out.Phases = append(d.events.Durations(artifacts.BackupPhases()), out.Phases...)
 	if b := d.spec.UserBackup; b.Living == nil && b.Input == nil && out.Backup.RestorePoint != 0 {

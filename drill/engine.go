@@ -10,6 +10,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/act/admin"
+	"github.com/etcd-drill/etcd-drill/internal/act/readiness"
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/scenario"
@@ -129,6 +130,12 @@ func (e *engine) do(ctx context.Context, step scenario.Step) error {
 	}
 	progress := fmt.Sprintf("step %d, %s", len(e.story)+1, step)
 	return e.narrate(report.ScenarioStep{Line: step.Line, Text: step.String()}, position, progress, func() error {
+		ctx := ctx
+		if !step.EndsHistory() { // a recovery starts members of its own, and watches them
+			var stop func()
+			ctx, stop = e.endOnCrash(ctx)
+			defer stop()
+		}
 		if e.app != nil {
 			if err := e.prepareApplication(ctx, step); err != nil {
 				return err
@@ -161,15 +168,8 @@ func (e *engine) finish(ctx context.Context) error {
 			return errors.New("too many members have lost their data, so the cluster cannot regain quorum and cannot be verified. " +
 				"Add a restore step")
 		}
-		e.awaitFailover(ctx)
-		for _, step := range e.state.Ending() {
-			steps, err := e.expand(ctx, step)
-			if err == nil {
-				err = e.runAll(ctx, steps)
-			}
-			if err != nil {
-				return err
-			}
+		if err := e.healEverything(ctx); err != nil {
+			return err
 		}
 		if !e.history.verified {
 			if err := e.verifySurvivingCluster(ctx); err != nil {
@@ -183,6 +183,37 @@ func (e *engine) finish(ctx context.Context) error {
 	})
 	e.finished = err == nil
 	return err
+}
+
+// healEverything runs the steps that make the cluster healthy.
+func (e *engine) healEverything(ctx context.Context) error {
+	ctx, stop := e.endOnCrash(ctx)
+	defer stop()
+	e.awaitFailover(ctx)
+	for _, step := range e.state.Ending() {
+		steps, err := e.expand(ctx, step)
+		if err == nil {
+			err = e.runAll(ctx, steps)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// endOnCrash returns a context that ends if a member exits unexpectedly before stop is called. The scenario has then failed, and whatever
+// a step waits for may never happen. stop does not end the context, because a step can start work that outlasts it.
+func (e *engine) endOnCrash(ctx context.Context) (_ context.Context, stop func()) {
+	watchCtx, stop := context.WithCancel(ctx)
+	ctx, end := context.WithCancelCause(ctx)
+	cluster := e.cluster
+	go func() {
+		if crash := readiness.WaitForCrash(watchCtx, cluster, cluster.Size()); watchCtx.Err() == nil {
+			end(crash)
+		}
+	}()
+	return ctx, stop
 }
 
 // narrate calls run, and records it as a step for the report and the event log.
@@ -257,6 +288,9 @@ func (e *engine) runAll(ctx context.Context, steps []scenario.Step) error {
 			}
 			startedAt = time.Now()
 		}
+		if e.step().Final && step.Verb != scenario.Compare { // the user did not ask for this step, so it must neither end nor cause a gap
+			e.history.workload.stopMeasuring(ctx)
+		}
 		before := e.state.Clone()
 		if !step.EndsHistory() { // a recovery needs the old state until it has stopped the old cluster
 			e.state.Apply(step)
@@ -267,6 +301,9 @@ func (e *engine) runAll(ctx context.Context, steps []scenario.Step) error {
 		}
 		if step.EndsHistory() {
 			return nil
+		}
+		if step.Disrupts() {
+			e.history.workload.noteDisruption(began)
 		}
 		e.lanes.followStep(e.state, step, began)
 		if step.Verb == scenario.Partition { // a partition with several sides is a single fault, whichever side costs quorum

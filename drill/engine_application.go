@@ -82,6 +82,7 @@ func (e *engine) callScript(ctx context.Context, name string) error {
 	if err == nil || ctx.Err() != nil || errors.Is(err, application.ErrNotRun) {
 		return err
 	}
+	e.step().Failure = "the application's check failed"
 	e.script.result = &report.Application{Failure: fmt.Sprintf("in %s, %v", e.position, err)}
 	return nil
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/internal/act/readiness"
+	"github.com/etcd-drill/etcd-drill/internal/load"
 	"github.com/etcd-drill/etcd-drill/internal/scenario"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 	"github.com/etcd-drill/etcd-drill/internal/sys/memberstatus"
@@ -49,10 +50,7 @@ func (e *engine) expect(ctx context.Context, step scenario.Step) (err error) {
 	return nil
 }
 
-// putTimeout is the time within which a put must be acknowledged to count, for either expectation. It is etcdctl's default.
-const putTimeout = 5 * time.Second
-
-// putBytes is the least size of that put's value. It exceeds request.LastFillerBytes, so that the put does not fit into a filled quota.
+// putBytes is the least size of the value in an expectation's put. It exceeds request.LastFillerBytes, so that the put does not fit into a filled quota.
 const putBytes = 4 << 10
 
 // putResults are the members that have acknowledged a put, and those at which an alarm has rejected it.
@@ -72,11 +70,11 @@ func (e *engine) tryPuts(ctx context.Context, names []string, timeout time.Durat
 			request := await.Request{
 				Name:         m.Name() + " to accept a put",
 				Patience:     timeout,
-				FirstAttempt: putTimeout,
+				FirstAttempt: load.Patience,
 				RetryIf:      func(err error) bool { return !errors.Is(err, readiness.ErrAlarm) },
 			}
 			errs[i] = await.Retry(ctx, request, func(ctx context.Context) error {
-				ctx, cancel := context.WithTimeout(ctx, putTimeout)
+				ctx, cancel := context.WithTimeout(ctx, load.Patience)
 				defer cancel()
 				return readiness.PutNothing(ctx, m, max(putBytes, e.drill.spec.ValueBytes))
 			})
@@ -108,7 +106,7 @@ func (e *engine) expectWrites(ctx context.Context) (missed string) {
 	case len(results.rejecting) > 0:
 		return "an alarm rejected a put on " + strings.Join(results.rejecting, ", ")
 	case len(results.accepting) == 0:
-		return fmt.Sprintf("for %s, no member acknowledged a put within %s", timeout, putTimeout)
+		return fmt.Sprintf("for %s, no member acknowledged a put within %s", timeout, load.Patience)
 	}
 	return ""
 }
@@ -120,7 +118,7 @@ func (e *engine) expectNoWrites(ctx context.Context) (missed string, _ error) {
 	}
 	const interval = 250 * time.Millisecond
 	for end := time.Now().Add(faults.DefaultWindow); time.Now().Before(end); {
-		if results := e.tryPuts(ctx, e.state.Connected(), putTimeout); len(results.accepting) > 0 {
+		if results := e.tryPuts(ctx, e.state.Connected(), load.Patience); len(results.accepting) > 0 {
 			return strings.Join(results.accepting, ", ") + " acknowledged a put", nil
 		}
 		if err := await.Pause(ctx, interval); err != nil {

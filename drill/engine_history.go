@@ -202,10 +202,10 @@ func (h *scenarioHistory) startWorkload(ctx context.Context, cluster *harness.Cl
 	h.workload.killLockHolder = h.workload.running.Hold(ctx)
 	err = h.workload.AwaitFilled(ctx)
 	h.workload.running.Throttle() // from now on, it is background traffic unless a step waits for it
-	if err == nil {
-		h.workload.measure(ctx)
+	if err != nil {
+		return err
 	}
-	return err
+	return h.workload.measure(ctx)
 }
 
 // closeHistory records the incidents of the current history, if there is one, and hands its clusters over to the engine's drill. It

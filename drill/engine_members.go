@@ -109,6 +109,7 @@ func (e *engine) remove(ctx context.Context, name string, before *scenario.State
 	if e.cluster.Size() > 2 {
 		err = e.change(ctx, before, request)
 	} else { // avoids an open bug in etcd, as History does; see docs/etcd-bugs/single-voter.md
+		e.awaitFailoverForTarget(ctx)
 		resume := h.drill.pauseWrites()
 		err = request(ctx)
 		resume()

@@ -135,7 +135,6 @@ func (e *engine) wait(ctx context.Context, length time.Duration) error {
 		}
 	}
 	e.excludeFromRecovery(length)
-	e.excludeFromGap(end.Add(-length), end)
 	return await.Pause(ctx, time.Until(end))
 }
 

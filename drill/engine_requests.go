@@ -37,9 +37,7 @@ func (e *engine) pauseWriters(ctx context.Context) error {
 	if h.resumeWriters != nil || e.app != nil {
 		return nil
 	}
-	if e.drill.opts.Goals.RTO != nil && !e.state.IsFull() { // the pause would hide the rest of a failover
-		e.awaitFailover(ctx)
-	}
+	e.awaitFailoverForTarget(ctx)
 	h.resumeWriters = h.workload.running.PauseWrites()
 	if len(h.rebuilt) == 0 {
 		return nil
@@ -86,6 +84,7 @@ func (e *engine) compareOnRequest(ctx context.Context) error {
 	case e.app != nil:
 		return e.compareMembers(ctx)
 	}
+	e.awaitFailoverForTarget(ctx)
 	defer e.history.drill.pauseWrites()()
 	return e.compareStateNow(ctx)
 }

@@ -48,14 +48,15 @@ func (r *rehearsal) run(ctx context.Context) error {
 		return err
 	}
 	if spec.MeasuresFailover(d.spec) {
-		r.workload.measure(ctx)
+		if err := r.workload.measure(ctx); err != nil {
+			return err
+		}
 	}
 	if _, err := r.injectFault(ctx, cluster); err != nil {
 		return err
 	}
-	if outage := r.recovery.Outage; !outage.LostQuorum() && !outage.Traits().ComesBack { // healFault keeps the other faults long enough
-		r.workload.awaitFailover(ctx)
-	}
+	r.workload.noteDisruption(r.recovery.Outage.SignalAt)
+	r.awaitFailover(ctx)
 	if err := r.recoverCluster(ctx); err != nil {
 		return err
 	}
@@ -265,6 +266,7 @@ func (r *rehearsal) healFault(ctx context.Context) error {
 		if err := await.Pause(ctx, election.Scale(faultDuration, r.drill.electionTimeout())); err != nil {
 			return err
 		}
+		r.awaitFailover(ctx)
 	}
 	if err := r.drill.Heal(ctx, outage); err != nil {
 		return err

@@ -95,7 +95,14 @@ func (s *scenarioRun) judge(ctx context.Context, runErr error) error {
 func (s *scenarioRun) report(runErr error) Report {
 	d := s.drill
 	out := s.newReport(runErr)
-	out.Spec = report.Spec{Members: d.spec.Members, Keys: d.spec.Keys, ValueSizeBytes: d.spec.ValueBytes, Workers: d.spec.Workers}
+	out.Spec = report.Spec{ // the steps replace the other settings
+		Members:        out.Spec.Members,
+		Keys:           out.Spec.Keys,
+		ValueSizeBytes: out.Spec.ValueSizeBytes,
+		Workers:        out.Spec.Workers,
+		Load:           out.Spec.Load,
+		EtcdFlags:      out.Spec.EtcdFlags,
+	}
 	out.Title = cmp.Or(s.title, out.Title)
 	out.Phases = slices.DeleteFunc(out.Phases, func(p report.Phase) bool { return p.Name != report.PhaseStart }) // the histories have the rest
 	out.RTO = report.RTO{}

@@ -155,6 +155,7 @@ check) [ "$(grep -c check steps)" -le 2 ] || { etcdctl get /leader; exit 3; } ;;
 			p.expectExit(ctx, 1)
 			Expect(p.report().Verdict.Outcome).To(Equal(verify.Intact))
 			Expect(p.report().Application.Failure).To(ContainSubstring("line 7"))
+			Expect(string(p.Out.Contents())).To(MatchRegexp(`(?s)5 +failed +\S+ +app: check\n.*passed +\S+ +heal and verify`))
 			Expect(u.appSteps()).To(MatchRegexp(`^start change check break (check )+repair stop$`))
 			u.call("report", p.out).expectExit(ctx, 1)
 		})

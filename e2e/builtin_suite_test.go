@@ -18,6 +18,7 @@ var _ = Describe("the built-in suite", Label("etcd", "scenario"), func() {
 		p.expectNothingLeft(ctx)
 		Expect(p.report().Scenario.File).To(Equal("builtin/first-snapshot.yaml"))
 		Expect(string(must(os.ReadFile(artifacts.Folder(p.out).EtcdLog("m1"))))).To(ContainSubstring("verification of persisted state"))
+		Expect(p.report().Clients.Ordinary).To(BeNil())
 	})
 
 	// Next to other specs, the files run one at a time, which can take longer than specTimeout.

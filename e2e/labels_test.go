@@ -20,6 +20,6 @@ var _ = Describe("--label", Label("cli", "etcd"), func() {
 		}
 		again := u.call("report", p.out)
 		again.expectExit(ctx, 0)
-		Expect(string(again.Out.Contents())).To(MatchRegexp(`(?s)\nPASSED without a restore\n.*participants=Ana, Zoë`))
+		Expect(string(again.Out.Contents())).To(MatchRegexp(`(?s)\nPASSED\n.*participants=Ana, Zoë`))
 	})
 })

@@ -1,6 +1,9 @@
 package e2e
 
 import (
+	"os"
+	"path/filepath"
+
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
@@ -29,4 +32,29 @@ var _ = Describe("a member that exits while it is being read", Label("etcd"), fu
 
 		Eventually(ctx, result).Should(Receive(MatchError(ContainSubstring("read member m3"))))
 	})
+})
+
+var _ = Describe("a majority that exits unexpectedly", Label("etcd"), func() {
+	// The members m1 and m2 exit as after a panic, once the file $dir/crash exists.
+	const crashing = `case "$*" in *--name?m[12]*) ;; *) exec "$real" "$@" ;; esac
+"$real" "$@" &
+until [ -e "$dir/crash" ]; do sleep 0.1; done
+kill -9 $!; wait; echo 'panic: injected'; exit 2`
+
+	DescribeTable("ends the wait, and is reported", func(ctx SpecContext, event drill.EventName, args ...string) {
+		u := processUser()
+		build := wrappedEtcd("etcd", crashing)
+		if args[0] == "--scenario" {
+			args = []string{"--scenario", u.put("steps.yaml", []byte(args[1])), "--keys", "100"}
+		}
+		p := u.run("rehearse", append(args, "--etcd", build, "--workers", "1", "--timeout", "1h")...)
+		Eventually(ctx, func() []drill.Event { return eventsIn(p.out) }).Should(ContainElement(HaveField("Name", event)))
+		Expect(os.WriteFile(filepath.Join(build, "crash"), nil, 0o600)).To(Succeed())
+		p.expectExit(ctx, 1)
+		Expect(p.report().Verdict.Findings).To(ContainElement(And(
+			HaveField("Kind", verify.Ended), HaveField("Text", ContainSubstring("panic: injected")))))
+	},
+		Entry("in a step", artifacts.EventScenarioStep, "--scenario", "steps: [wait: 50m]"),
+		Entry("during the initial writes", Label("full"), drill.EventLoading, "--keys", "500000", "--recovery", "snapshot"),
+	)
 })

@@ -230,9 +230,10 @@ exec "$real" "$@"
 		Expect(r.Targets).To(ConsistOf(HaveField("Measured", HaveValue(BeEquivalentTo(r.Clients.LongestGap.Duration)))))
 		Expect(r.Clients.Measurements[0].Leaders).NotTo(BeEmpty())
 		Expect(r.Clients.Elected).NotTo(BeEmpty())
+		Expect(r.Clients.Ordinary).NotTo(BeNil())
 
 		changed := r
-		changed.Clients = &report.Clients{ClientFigures: r.Clients.ClientFigures, Measurements: r.Clients.Measurements}
+		changed.Clients = new(*r.Clients)
 		changed.Clients.LongestGap.Duration = 1
 		Expect(artifacts.WriteJSON(filepath.Join(r.Folder, "report.json"), changed)).To(Succeed())
 		again := must(drill.JudgeAgain(r.Folder)).Report

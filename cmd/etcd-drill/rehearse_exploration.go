@@ -178,7 +178,6 @@ func (e *exploration) record(ctx context.Context, o *outcome) error {
 	line.Steps = len(rehearsal.Steps)
 	line.Warnings = finished.Warnings()
 	line.Elapsed = o.elapsed
-	line.PassedWithoutRestore = result.PassedWithoutRestore()
 	printErr := e.print(ctx, result, line, class == hunt.Fresh || result.Result() == report.NoVerdict)
 	o.result = result.Result()
 	o.class = class
@@ -199,15 +198,15 @@ func (e *exploration) caseOf(r explore.Rehearsal) hunt.Case {
 }
 
 // run runs one rehearsal with the --timeout limit. It returns an error only if no further rehearsal can run.
-func (e *exploration) run(ctx context.Context, spec drill.Spec, opts drill.Options) (report.Report, error) {
+func (e *exploration) run(ctx context.Context, s drill.Spec, opts drill.Options) (report.Report, error) {
 	e.flags.verifyFlags.apply(&opts)
 	timeout := e.flags.timeout
-	if spec.Scenario != "" {
+	if s.Scenario != "" {
 		timeout *= timeoutsPerSequence
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, timeout, timeoutError(timeout))
 	defer cancel()
-	result, err := drill.Rehearse(ctx, spec, opts)
+	result, err := drill.Rehearse(ctx, spec.ForBugHunt(s), opts)
 	if !hasStarted(result) {
 		return result, err
 	}

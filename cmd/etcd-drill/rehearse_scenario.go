@@ -29,6 +29,8 @@ type scenarioSet struct {
 	known []hunt.Entry
 	// assertions is the members' value of ETCD_VERIFY unless that variable is set.
 	assertions string
+	// huntsBugs is set if the files test etcd rather than a disaster of the user's. See spec.ForBugHunt.
+	huntsBugs bool
 	// skip returns the reason why a scenario cannot run on the machine, or "" if it can. If skip is nil, all scenarios run.
 	skip func(drill.Spec, explore.Machine) string
 }
@@ -63,6 +65,9 @@ func (r *rehearseCommand) runScenarios(ctx context.Context, flags *pflag.FlagSet
 	goals := map[string]drill.Goals{}
 	for _, file := range set.files {
 		s, targets, err := r.parseScenario(file, flags)
+		if set.huntsBugs {
+			s = spec.ForBugHunt(s)
+		}
 		specs = append(specs, s)
 		goals[file.name] = targets
 		mistakes = append(mistakes, err)

@@ -37,10 +37,11 @@ type Load struct {
 	readers  *readers  // nil unless Options.Recorder is set
 	targets  []Target  // with cached endpoints
 
-	startedAt        time.Time
-	latestProgress   atomic.Int64 // by clock, when a put other than a standby write was last acknowledged
-	latestServedCall atomic.Int64 // by clock, when the most recent of the acknowledged writes was sent
-	latestTerm       atomic.Int64 // highest Raft term in the response to a write
+	startedAt         time.Time
+	isMeasured        atomic.Bool    // a Meter has been started
+	latestProgress    atomic.Int64   // by clock, when a put other than a standby write was last acknowledged
+	latestServedCalls []atomic.Int64 // by clock and for each target, when the most recent of the workers' acknowledged puts was sent
+	latestTerm        atomic.Int64   // highest Raft term in the response to a write
 
 	acknowledged atomic.Int64
 	refused      atomic.Int64
@@ -82,6 +83,7 @@ func Start(ctx context.Context, options Options) (*Load, error) {
 		cancelRequests: cancelRequests,
 		drained:        make(chan struct{}),
 	}
+	l.latestServedCalls = make([]atomic.Int64, len(options.Targets))
 	if options.Keys == 0 {
 		close(l.filled)
 	}
@@ -236,10 +238,12 @@ func (l *Load) execute(
 	entry.Lease = op.lease
 	entry.TTLSeconds = op.ttl
 	entry.Floor = l.recorder.LatestRevision()
-	sentAt := l.clock()
 	entry.Call = time.Now().UTC()
 	result, err := op.send(ctx, client, compares)
 	entry.Return = time.Now().UTC()
+	if errors.Is(err, context.Canceled) && errors.Is(context.Cause(ctx), errAbandoned) {
+		err = errAbandoned
+	}
 	if err != nil {
 		entry.Outcome = classify(err)
 		entry.Reason = err.Error()
@@ -256,7 +260,6 @@ func (l *Load) execute(
 	}
 	l.recorder.RecordRevision(entry.Revision)
 	storeMax(&l.latestTerm, int64(result.header.GetRaftTerm()))
-	storeMax(&l.latestServedCall, sentAt)
 	if entry.ShowsAvailability() && !entry.IsStandby() {
 		storeMax(&l.latestProgress, l.clock())
 	}

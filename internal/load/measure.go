@@ -3,7 +3,6 @@ package load
 import (
 	"context"
 	"fmt"
-	"slices"
 	"sync"
 	"time"
 
@@ -44,6 +43,7 @@ type Meter struct {
 func (l *Load) Measure(ctx context.Context) *Meter {
 	ctx, cancel := context.WithCancel(ctx)
 	m := &Meter{load: l, connections: newConnections(l.targets, l.options.Access), cancel: cancel}
+	l.isMeasured.Store(true)
 	for _, c := range m.connections {
 		m.wg.Go(func() { m.followLeader(ctx, c) })
 	}
@@ -55,24 +55,25 @@ func (l *Load) Measure(ctx context.Context) *Meter {
 	return m
 }
 
-// Exclude makes a period not count.
-func (m *Meter) Exclude(from, to time.Time) {
+// NoteDisruption records that a fault, whose injection began at the given time, is now in effect.
+func (m *Meter) NoteDisruption(began time.Time) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.measured.Excluded = append(m.measured.Excluded, ledger.Period{From: from.UTC(), To: to.UTC()})
+	m.measured.Disruptions = append(m.measured.Disruptions, ledger.Period{From: began.UTC(), To: time.Now().UTC()})
 }
 
-// AwaitAvailable waits until the cluster has acknowledged a write that was sent after the call, or until the timeout. It returns
-// immediately if the writers are paused.
-func (m *Meter) AwaitAvailable(ctx context.Context, timeout time.Duration) {
+// AwaitAvailable waits until the cluster has acknowledged a put that was sent after the call, and reports whether it has. It gives up after
+// the timeout, and immediately if the writers are paused.
+func (m *Meter) AwaitAvailable(ctx context.Context, timeout time.Duration) bool {
 	since := m.load.clock()
 	condition := await.Condition{Name: "an acknowledged write", Interval: 5 * time.Millisecond, Timeout: timeout}
 	_ = await.Until(ctx, condition, func(context.Context) error { // after a timeout, the ledger shows the gap
-		if m.load.latestServedCall.Load() < since && !m.load.pace.isPaused() {
+		if !m.load.hasServedSince(since) && !m.load.pace.isPaused() {
 			return fmt.Errorf("%d acknowledged so far", m.load.acknowledged.Load())
 		}
 		return nil
 	})
+	return m.load.hasServedSince(since)
 }
 
 // Stop ends the measurement and returns it. Call it once.
@@ -85,7 +86,7 @@ func (m *Meter) Stop(ctx context.Context) ledger.Measurement {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.measured.To = end
-	m.measured.Excluded = slices.Concat(m.measured.Excluded, m.load.pace.pausesUntil(end))
+	m.measured.Excluded = m.load.pace.pausesUntil(end)
 	return m.measured
 }
 
@@ -93,7 +94,7 @@ func (m *Meter) Stop(ctx context.Context) ledger.Measurement {
 func (m *Meter) standBy(ctx context.Context) {
 	l := m.load
 	// One write is in flight per writer, so there are enough writers to span a request's timeout. Each is created when it is first needed.
-	idle := make(chan *worker, 2*l.options.RequestTimeout/standbyInterval+1)
+	idle := make(chan *worker, (l.options.RequestTimeout+Patience)/standbyInterval+1)
 	created := 0
 	ticker := time.NewTicker(standbyInterval)
 	defer ticker.Stop()

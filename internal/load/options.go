@@ -60,7 +60,7 @@ type Options struct {
 	// Seed determines each worker's sequence of operations, but not how the workers interleave.
 	Seed           uint64
 	DigestKey      []byte        // secret key for the digests that the ledger stores instead of values
-	RequestTimeout time.Duration // timeout for one request; defaults to 1s
+	RequestTimeout time.Duration // timeout for one request, but see limitWrite; defaults to 1s
 	LeaseTTL       time.Duration // TTL of the workers' leases, in whole seconds; defaults to 1h, so that they outlast the drill
 	// Recorder, if set, enables readers and watchers and records the responses that they receive.
 	Recorder *Recorder

@@ -23,6 +23,7 @@ type pace struct {
 	mu      sync.Mutex
 	demands paceDemands
 	changed chan struct{}   // closed when the demands change; nil if no worker waits
+	pausing chan struct{}   // closed when a pause begins; nil if nobody waits for one
 	paused  []ledger.Period // the last one has no end during a pause
 }
 
@@ -61,6 +62,10 @@ func (p *pace) demand(count *int) (withdraw func()) {
 		switch isPaused := p.demands.pauses > 0; {
 		case isPaused && !wasPaused:
 			p.paused = append(p.paused, ledger.Period{From: time.Now().UTC()})
+			if p.pausing != nil {
+				close(p.pausing)
+				p.pausing = nil
+			}
 		case wasPaused && !isPaused:
 			p.paused[len(p.paused)-1].To = time.Now().UTC()
 		}
@@ -108,6 +113,21 @@ func (p *pace) isPaused() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.demands.pauses > 0
+}
+
+// nextPause returns a channel that is closed as soon as a pause is in effect.
+func (p *pace) nextPause() <-chan struct{} {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.demands.pauses > 0 {
+		closed := make(chan struct{})
+		close(closed)
+		return closed
+	}
+	if p.pausing == nil {
+		p.pausing = make(chan struct{})
+	}
+	return p.pausing
 }
 
 // pausesUntil returns the periods in which the workers were paused. A pause that is still in effect ends at the given time.

@@ -93,7 +93,7 @@ func (w *worker) run(runCtx, requestCtx context.Context) {
 
 // write sends one operation and returns its ledger entry.
 func (w *worker) write(ctx context.Context, client *clientv3.Client, op operation) ledger.Entry {
-	ctx, cancel := context.WithTimeout(ctx, w.load.options.RequestTimeout)
+	ctx, cancel := w.load.limitWrite(ctx, w.current)
 	defer cancel()
 	entry := ledger.Entry{Worker: w.index}
 	var compares []clientv3.Cmp
@@ -115,6 +115,9 @@ func (w *worker) write(ctx context.Context, client *clientv3.Client, op operatio
 	w.load.options.Observer.checkWrite(w.grants, op, w.connections[w.current].target.Name(), sentAt, err)
 	if err != nil {
 		return entry
+	}
+	if entry.ShowsAvailability() && w.load.isMeasured.Load() {
+		storeMax(&w.load.latestServedCalls[w.current], int64(sentAt.Sub(w.load.startedAt)))
 	}
 	if !entry.Else {
 		w.updateKeyStates(op, entry.Revision)

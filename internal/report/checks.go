@@ -8,7 +8,12 @@ import (
 )
 
 // checkQuestion returns the question that the named check answers.
-func checkQuestion(name string) string { return verify.CheckQuestion(verify.Check(name)) }
+func (r Report) checkQuestion(name string) string {
+	if verify.Check(name) == verify.CheckPrefix && r.continued() { // there is no restore point
+		return "Does the cluster have every acknowledged write, unchanged?"
+	}
+	return verify.CheckQuestion(verify.Check(name))
+}
 
 // Checked returns the checks that ran, or on which the verdict depends although they did not run.
 func (v view) Checked() (rows []checkRow) {

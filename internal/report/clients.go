@@ -12,6 +12,8 @@ import (
 // Clients describes what the workload's clients experienced during the faults.
 type Clients struct {
 	ClientFigures
+	// Ordinary is what one client with the library's defaults saw. It is nil if that client did not run.
+	Ordinary *ledger.Sample `json:"ordinaryClient,omitempty"`
 	// Unmeasured says why there are no figures, if the ledger could not be read.
 	Unmeasured string `json:"unmeasured,omitempty"`
 	// Measurements has one element for each workload. The figures follow from them and the ledger.
@@ -32,22 +34,13 @@ type ClientFigures struct {
 	Elected []string `json:"elected,omitempty"`
 }
 
-// Gap is a time in which the workload tried to write and no member acknowledged a put.
-type Gap struct {
-	ledger.Period
-	// Duration is the length of the period without its excluded parts.
-	Duration time.Duration `json:"durationNanoseconds"`
-	// AtLeast is set if writes were still failing when a workload stopped, so that a gap may have lasted longer.
-	AtLeast bool `json:"atLeast,omitempty"`
-}
-
 // WithClients returns a copy of the report with the figures of the run and of each step. entries has the ledgers of all measured workloads.
 // Without measurements, the report is unchanged.
 func (r Report) WithClients(measurements []ledger.Measurement, entries ledger.Stream[ledger.Entry]) Report {
 	if len(measurements) == 0 {
 		return r
 	}
-	r.Clients = &Clients{Measurements: measurements}
+	r.Clients = &Clients{Ordinary: ordinarySample(measurements), Measurements: measurements}
 	log, err := readClientLog(measurements, entries)
 	if err != nil {
 		r.Clients.Unmeasured = err.Error()
@@ -56,6 +49,10 @@ func (r Report) WithClients(measurements []ledger.Measurement, entries ledger.St
 	}
 	if r.Scenario == nil {
 		return r
+	}
+	if r.Scenario.replacesCluster() { // the workload stops for that
+		r.Clients.LongestGap.AtLeast = true
+		r.Clients.LongestGap.AtMost = 0
 	}
 	scenario := *r.Scenario
 	scenario.Steps = slices.Clone(scenario.Steps)
@@ -116,21 +113,12 @@ func resultOfWrite(e ledger.Entry) writeResult {
 	return writeUnanswered
 }
 
-// workloadLog has the times at which the cluster served one workload.
-type workloadLog struct {
-	ledger.Measurement         // Excluded is sorted by its start
-	bounds             []int64 // the start, each acknowledged put and the end, in Unix nanoseconds and in order
-	isUnfinished       bool    // a write that was sent after the last acknowledged put has failed
-}
-
 // readClientLog reads the ledger. After an error, the log is empty.
 func readClientLog(measurements []ledger.Measurement, entries ledger.Stream[ledger.Entry]) (clientLog, error) {
 	var log clientLog
 	for _, m := range measurements {
-		m.Excluded = slices.SortedFunc(slices.Values(m.Excluded), func(a, b ledger.Period) int { return a.From.Compare(b.From) })
-		log.workloads = append(log.workloads, workloadLog{Measurement: m, bounds: []int64{m.From.UnixNano()}})
+		log.workloads = append(log.workloads, newWorkloadLog(m))
 	}
-	lastFailure := make([]int64, len(measurements))
 	for e, err := range entries {
 		if err != nil {
 			return clientLog{}, err
@@ -142,9 +130,7 @@ func readClientLog(measurements []ledger.Measurement, entries ledger.Stream[ledg
 		w := &log.workloads[i]
 		result := resultOfWrite(e)
 		if e.ShowsAvailability() {
-			w.bounds = append(w.bounds, e.Return.UnixNano())
-		} else if result == writeRejected || result == writeUnanswered {
-			lastFailure[i] = max(lastFailure[i], e.Call.UnixNano())
+			w.addServed(e)
 		}
 		if result != writeIgnored && !e.IsStandby() && w.counts(e.Call) {
 			log.writes = append(log.writes, timedWrite{sentAt: e.Call.UnixNano(), latency: e.Return.Sub(e.Call), result: result})
@@ -152,26 +138,9 @@ func readClientLog(measurements []ledger.Measurement, entries ledger.Stream[ledg
 	}
 	slices.SortFunc(log.writes, func(a, b timedWrite) int { return cmp.Compare(a.sentAt, b.sentAt) })
 	for i := range log.workloads {
-		w := &log.workloads[i]
-		slices.Sort(w.bounds)
-		w.isUnfinished = lastFailure[i] > w.bounds[len(w.bounds)-1]
-		w.bounds = append(w.bounds, w.To.UnixNano())
+		log.workloads[i].finish()
 	}
 	return log, nil
-}
-
-// counts reports whether a time is measured.
-func (w workloadLog) counts(at time.Time) bool {
-	return w.Contains(at) && !slices.ContainsFunc(w.Excluded, func(p ledger.Period) bool { return p.Contains(at) })
-}
-
-// counted returns the time between two Unix times that is not excluded.
-func (w workloadLog) counted(from, to int64) (length time.Duration) {
-	for _, p := range w.Excluded {
-		length += time.Duration(max(min(p.From.UnixNano(), to)-from, 0))
-		from = max(from, p.To.UnixNano())
-	}
-	return length + time.Duration(max(to-from, 0))
 }
 
 // figures summarizes the writes that were sent in a period, the gaps that overlap it, and the elections that ended in it.
@@ -197,8 +166,8 @@ func (l clientLog) figures(p ledger.Period) (f ClientFigures) {
 		f.MedianLatency = latencies[(n-1)/2]
 		f.P99Latency = latencies[(99*n-1)/100]
 	}
+	f.LongestGap = l.longestGap(p)
 	for _, w := range l.workloads {
-		f.LongestGap = w.longerGap(f.LongestGap, p)
 		for i, leader := range w.Leaders {
 			if i > 0 && p.Contains(leader.From) {
 				f.Elected = append(f.Elected, leader.Member)
@@ -206,29 +175,4 @@ func (l clientLog) figures(p ledger.Period) (f ClientFigures) {
 		}
 	}
 	return f
-}
-
-// writeSpacing is an upper bound on the usual time between two acknowledged puts of a healthy cluster.
-const writeSpacing = 100 * time.Millisecond
-
-// longerGap returns the workload's longest gap that overlaps a period, at its full length, or the given gap if that is longer.
-func (w workloadLog) longerGap(longest Gap, p ledger.Period) Gap {
-	start, end := p.From.UnixNano(), p.To.UnixNano()
-	// A gap begins at the last acknowledged put, which can be just before the step that causes it. The previous step is not to blame.
-	margin := min(writeSpacing, p.To.Sub(p.From)/10)
-	first, _ := slices.BinarySearch(w.bounds, start)
-	for i := max(first, 1); i < len(w.bounds) && w.bounds[i-1] < end; i++ {
-		from, to := w.bounds[i-1], w.bounds[i]
-		overlap := w.counted(max(from, start), min(to, end))
-		belongsToNextStep := from > start && to > end && overlap < margin
-		if overlap == 0 || belongsToNextStep {
-			continue
-		}
-		if length := w.counted(from, to); length > longest.Duration {
-			longest.Period = ledger.Period{From: time.Unix(0, from).UTC(), To: time.Unix(0, to).UTC()}
-			longest.Duration = length
-		}
-		longest.AtLeast = longest.AtLeast || w.isUnfinished && i == len(w.bounds)-1
-	}
-	return longest
 }

@@ -72,7 +72,7 @@ func TestLongestGap(t *testing.T) {
 		"a pause that began before a gap": {excluded: []ledger.Period{periodAt(1, 4), periodAt(2, 3)}, want: time.Second},
 	} {
 		r := failover(ledger.Measurement{Excluded: c.excluded}, servedBetween(5, 9.9), c.during, servedBetween(.125, 2))
-		if got := r.Clients.LongestGap; got.Duration != c.want || got.AtLeast {
+		if got := r.Clients.LongestGap; got.Duration != c.want {
 			t.Errorf("%s: got %+v, want %s", name, got, c.want)
 		}
 	}
@@ -91,15 +91,13 @@ func TestClientFiguresOfSteps(t *testing.T) {
 	r.Scenario.MemberChanges = []MemberChange{{Member: "m1", At: second(0)}, {Member: "m2", At: second(0)}, {Member: "m3", At: second(0)}}
 	var got []string
 	for _, row := range r.stepRows() {
-		got = append(got, row.Mark()+": "+row.Notes[0])
+		got = append(got, row.Mark()+": "+strings.Join(row.Notes, "; "))
 	}
-	want := []string{
-		"passed: gap 0.12s; median 62ms, p99 62ms",
-		"failed: gap 3.0s; 66% rejected, 33% unanswered of 3 writes",
-		"passed: gap 3.0s; median 62ms, p99 500ms; elected m3",
-	}
-	if !slices.Equal(got, want) {
+	if want := []string{"passed: ", "failed: gap 3.0s; target missed: RTO", "passed: "}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
+	}
+	if f := r.Scenario.Steps[1].Clients; f.Rejected != 2 || f.Unanswered != 1 {
+		t.Errorf("got %+v for the JSON, want 2 rejected writes and 1 unanswered one", f)
 	}
 	lanes := newTimeView(Page{Report: r}, newTimeline(r, Transitions{})).Lanes
 	if marks := mapSlice(lanes, func(l lane) int { return len(l.Leading) }); !slices.Equal(marks, []int{0, 1, 0, 1, 0}) {
@@ -117,6 +115,11 @@ func TestRTOAppliesToTheGapOnlyWithoutRecovery(t *testing.T) {
 	paused.Scenario.Steps[1].Unobserved = true
 	older := ended()
 	older.Clients = nil
+	// No write fails in these, as when the only member refuses connections.
+	cutShort := failover(ledger.Measurement{Disruptions: []ledger.Period{periodAt(9.8, 9.9)}}, servedBetween(.125, 9.9))
+	outlasted := failover(ledger.Measurement{Disruptions: []ledger.Period{periodAt(9.6, 9.7)}}, servedBetween(.125, 9.9))
+	pausedInGap := failover(ledger.Measurement{Disruptions: []ledger.Period{periodAt(2, 2.1)}, Excluded: []ledger.Period{periodAt(2.5, 5)}},
+		servedBetween(.125, 2), servedBetween(5, 9.9))
 	unreadable := ended().WithClients(ended().Clients.Measurements, entriesOf(servedBetween(.125, 9.9), errors.New("truncated")))
 	for name, c := range map[string]struct {
 		report Report
@@ -127,6 +130,10 @@ func TestRTOAppliesToTheGapOnlyWithoutRecovery(t *testing.T) {
 		"missed":                              {ended(), 2 * time.Second, Failed},
 		"a gap without an end proves no pass": {unfinished, time.Minute, NoVerdict},
 		"a gap without an end can miss":       {unfinished, 2 * time.Second, Failed},
+		"no write was sent after the fault":   {cutShort, time.Minute, NoVerdict},
+		"a write succeeded after the fault":   {outlasted, time.Second, Passed},
+		"a pause may hide the miss":           {pausedInGap, 2 * time.Second, NoVerdict},
+		"a pause is too short to hide a miss": {pausedInGap, 3 * time.Second, Passed},
 		"a recovery takes the place of a gap": {recovered, 2 * time.Second, Passed},
 		"paused writers prove no pass":        {paused, time.Minute, NoVerdict},
 		"an earlier release measured nothing": {older, time.Minute, NoVerdict},
@@ -142,6 +149,45 @@ func TestRTOAppliesToTheGapOnlyWithoutRecovery(t *testing.T) {
 	older.Verdict.Witness = verify.ByApplication
 	if got := strings.Join(older.detailLines(0), "\n"); !strings.Contains(got, "does not record an application's writes") {
 		t.Errorf("the result does not explain the missing figures:\n%s", got)
+	}
+}
+
+func TestClientLinesClaimOnlyWhatWasSeen(t *testing.T) {
+	gapOf3s := func(m ledger.Measurement) Report { return failover(m, servedBetween(.125, 2), servedBetween(5, 9.9)) }
+	withRecovery := func(r Report, recovered ScenarioRecovery, total time.Duration) Report {
+		recovered.RTO = RTO{SignalAt: second(2.03), Complete: true, Total: total}
+		r.RTO = recovered.RTO
+		r.Scenario.Steps[1].Recovery = &recovered
+		return r.WithClients(r.Clients.Measurements, entriesOf(slices.Concat(servedBetween(.125, 2), servedBetween(5, 9.9)), nil))
+	}
+	served := &ledger.Sample{Reads: ledger.Requests{Sent: 50}, Writes: ledger.Requests{Sent: 50}}
+	failing := &ledger.Sample{
+		Reads:    ledger.Requests{Sent: 50, Failed: 14},
+		Writes:   ledger.Requests{Sent: 50, Failed: 20},
+		Failures: []ledger.Failures{{Period: periodAt(3.1, 9), AtLeast: true}},
+	}
+	unobserved := withRecovery(gapOf3s(ledger.Measurement{Ordinary: served}), ScenarioRecovery{History: 1}, 13*time.Second)
+	unobserved.Scenario.Steps[1].Unobserved = true
+	for name, c := range map[string]struct {
+		report     Report
+		want, lack string
+	}{
+		"failures after a fault": {
+			gapOf3s(ledger.Measurement{Ordinary: failing, Disruptions: []ledger.Period{periodAt(2.1, 2.9)}}),
+			"28% of 50 reads and 40% of 50 writes failed, for at least 5.9s after step 2 (kill: leader)", "unanswered",
+		},
+		"no failure":       {gapOf3s(ledger.Measurement{Ordinary: served}), "none of 100 requests failed", ordinaryDiffers},
+		"pending requests": {gapOf3s(ledger.Measurement{Ordinary: &ledger.Sample{Pending: 6}}), "6 requests unanswered", "none of"},
+		"no leader": {
+			gapOf3s(ledger.Measurement{Leaders: []ledger.Leadership{{Member: "m1", Period: periodAt(0, 2)}}}), "none seen for 8.0s", "quorum",
+		},
+		"a restore":              {withRecovery(gapOf3s(ledger.Measurement{}), ScenarioRecovery{History: 1}, time.Minute), "gap: at least 3.0s", "gap 3"},
+		"a longer recovery":      {withRecovery(gapOf3s(ledger.Measurement{}), ScenarioRecovery{}, time.Minute), "latency", "gap"},
+		"a fault during a pause": {unobserved, "latency", "gap"},
+	} {
+		if got := strings.Join(c.report.detailLines(0), "\n"); !strings.Contains(got, c.want) || strings.Contains(got, c.lack) {
+			t.Errorf("%s: want %q, and not %q:\n%s", name, c.want, c.lack, got)
+		}
 	}
 }
 

@@ -25,39 +25,48 @@ func (r Report) timesGap() bool {
 // measureGap is like measure for the longest gap.
 func (r Report) measureGap() (value int64, reason string) {
 	gap := r.Clients.LongestGap
-	if gap.AtLeast {
-		reason = "writes were still failing when the workload stopped"
-	}
-	if r.Scenario != nil {
-		if i := slices.IndexFunc(r.Scenario.Steps, func(step ScenarioStep) bool { return step.Unobserved }); i >= 0 {
-			reason = fmt.Sprintf("step %d disrupted the cluster while the writers were paused", i+1)
-		}
+	switch i := r.Scenario.firstUnobserved(); {
+	case i >= 0:
+		reason = fmt.Sprintf("step %d disrupted the cluster while the writers were paused", i+1)
+	case gap.AtMost > 0:
+		reason = "the writers were paused before writes succeeded again"
+	case gap.AtLeast:
+		reason = "the measurement ended before writes succeeded again"
 	}
 	return int64(gap.Duration), reason
+}
+
+// gapUpperBound returns a length that no gap exceeds, if the RTO applies to the gap and only bounds on it are known. Otherwise it returns 0.
+func (r Report) gapUpperBound() time.Duration {
+	if !r.timesGap() || r.Scenario.firstUnobserved() >= 0 {
+		return 0
+	}
+	return r.Clients.LongestGap.AtMost
 }
 
 // gapAnswer completes the answer to "How long?" for a run without any recovery.
 func (r Report) gapAnswer(a answer) answer {
 	length, unknown := r.measureGap()
 	a.Short = formatShortDuration(time.Duration(length))
-	a.Text = "the longest gap in writes; quorum was not lost"
-	class := Passed
-	if unknown != "" {
-		a.Text = fmt.Sprintf("%s, after a gap of at least %s", unknown, a.Short)
+	a.Text = "the longest gap in writes"
+	switch bound := r.gapUpperBound(); {
+	case bound > 0:
+		a.Short += " to " + formatShortDuration(bound)
+		a.Text += "; " + unknown
+	case unknown != "":
+		a.Text = fmt.Sprintf("%s; the longest gap in writes was at least %s", unknown, a.Short)
 		a.Short = "UNKNOWN"
-		class = NoVerdict
-	}
-	if r.Clients.hasExclusions() {
-		a.Text += "; the time in which the writers were paused does not count"
+		a.Class = cmp.Or(a.Class, NoVerdict)
+	case r.Clients.hasExclusions():
+		a.Text += withoutPauses
 	}
 	if r.Runtime.Overloaded != "" {
 		a.Text += "; " + r.Runtime.Overloaded
 	}
-	if a.Class == "" {
-		a.Class = class
-	}
 	return a
 }
+
+const withoutPauses = ", excluding the writers' pauses"
 
 func (c *Clients) hasExclusions() bool {
 	for _, m := range c.Measurements {
@@ -70,14 +79,57 @@ func (c *Clients) hasExclusions() bool {
 	return false
 }
 
-// stepMissingRTO returns the index of the first step with a gap that misses the RTO, or -1. Later steps can show the same gap.
-func (r Report) stepMissingRTO(target Target) int {
-	if target.Name != TargetRTO || target.result() != Failed || !r.timesGap() {
-		return -1
+// showsGap reports whether the result shows the run's longest gap next to its other figures. It does not if the workload has missed a
+// fault, or if the gap would seem to contradict a longer recovery time, which starts with the injection and not with the fault's effect.
+func (r Report) showsGap() bool {
+	gap := r.Clients.LongestGap
+	return r.Scenario.firstUnobserved() < 0 && (gap.AtLeast || gap.Duration >= r.RTO.Total)
+}
+
+// stepOf returns the index of the step that had just injected a fault at the given time, or else of the step that was running.
+func (r Report) stepOf(at time.Time) int {
+	const effectDelay = time.Second // within which a fault reaches a client
+	started := at
+	for _, m := range r.Clients.Measurements {
+		for _, disruption := range m.Disruptions {
+			if !disruption.From.After(at) && at.Sub(disruption.To) < effectDelay {
+				started = disruption.From
+			}
+		}
 	}
-	return slices.IndexFunc(r.Scenario.Steps, func(step ScenarioStep) bool {
-		return step.Clients != nil && int64(step.Clients.LongestGap.Duration) > target.Wanted
-	})
+	steps := r.Scenario.Steps
+	if next := slices.IndexFunc(steps, func(step ScenarioStep) bool { return step.StartedAt.After(started) }); next >= 0 {
+		return max(next-1, 0)
+	}
+	return len(steps) - 1
+}
+
+// gapOfStep returns the longest gap that began with a step. It omits a gap that a recovery's own time describes better.
+func (r Report) gapOfStep(i int) (longest Gap) {
+	if r.Clients == nil {
+		return Gap{}
+	}
+	recoveries := r.Scenario.Recoveries()
+	for _, step := range r.Scenario.Steps {
+		if step.Clients == nil {
+			continue
+		}
+		gap := step.Clients.LongestGap
+		covers := func(recovered ScenarioRecovery) bool {
+			rto := recovered.RTO
+			return rto.Total > gap.Duration && gap.To.After(rto.SignalAt) && gap.From.Before(rto.SignalAt.Add(rto.Total))
+		}
+		// The last acknowledged put precedes the fault.
+		if gap.Duration >= longest.Duration && r.stepOf(gap.From.Add(writeSpacing)) == i && !slices.ContainsFunc(recoveries, covers) {
+			longest = gap
+		}
+	}
+	return longest
+}
+
+// gapMisses reports whether a gap that began with a step has made the run miss a target.
+func (r Report) gapMisses(i int, target Target) bool {
+	return target.Name == TargetRTO && target.result() == Failed && r.timesGap() && int64(r.gapOfStep(i).Duration) > target.Wanted
 }
 
 // clientFacts returns the figures of the run, or the reason why a run that could have some has none.
@@ -91,26 +143,32 @@ func (r Report) clientFacts() []fact {
 	case r.Clients.Unmeasured != "":
 		return []fact{{Label: "writes", Value: "not measured: " + r.Clients.Unmeasured}}
 	}
+	var facts []fact
 	c := r.Clients
-	facts := []fact{{Label: "longest gap", Value: c.LongestGap.text()}}
+	if r.showsGap() {
+		text := c.LongestGap.text()
+		if !c.LongestGap.AtLeast && c.hasExclusions() {
+			text += withoutPauses
+		}
+		facts = append(facts, fact{Label: "longest gap", Value: text})
+	}
 	if c.Acknowledged > 0 {
 		facts = append(facts, fact{Label: "latency", Value: c.latencyText()})
 	}
-	shares := slices.Concat([]string{fmt.Sprintf("%d sent", c.writes())}, c.failureTexts())
-	if c.writes() > 0 && c.Acknowledged == c.writes() {
-		shares = append(shares, "all acknowledged")
-	}
-	return append(facts, fact{Label: "writes", Value: strings.Join(shares, ", ")}, fact{Label: "elections", Value: c.electionText()})
+	return slices.Concat(facts, []fact{{Label: "elections", Value: c.electionText()}}, r.ordinaryFacts())
 }
 
-// clientLines returns the figures of the run for the text form.
+// clientLines returns the figures of the run for the text form: one line for the cluster, and one for the ordinary client.
 func (r Report) clientLines() []string {
-	texts := mapSlice(r.clientFacts(), func(f fact) string { return f.Label + ": " + f.Value })
 	var lines []string
-	for pair := range slices.Chunk(texts, 2) {
-		lines = append(lines, strings.Join(pair, "; "))
+	for _, f := range r.clientFacts() {
+		if text := f.Label + ": " + f.Value; lines == nil || f.Label == ordinaryLabel {
+			lines = append(lines, text)
+		} else {
+			lines[0] += "; " + text
+		}
 	}
-	return labelLines("Clients:", lines)
+	return labelLines("Clients:", append(lines, r.ordinaryNotes()...))
 }
 
 // electionText returns the number of elections, and the sequence of leaders.
@@ -122,35 +180,57 @@ func (c *Clients) electionText() string {
 		leaders = append(leaders, names...)
 		histories = append(histories, cmp.Or(strings.Join(names, ", then "), "unknown"))
 	}
-	switch {
-	case len(leaders) == 0:
+	if len(leaders) == 0 {
 		return "unknown, because no leader was seen"
-	case len(leaders) > maxShownLeaders:
-		return fmt.Sprintf("%d (last leader %s)", len(c.Elected), leaders[len(leaders)-1])
 	}
-	return fmt.Sprintf("%d (leader %s)", len(c.Elected), strings.Join(histories, "; after a recovery "))
+	text := "leader " + strings.Join(histories, "; after a recovery ")
+	if len(leaders) > maxShownLeaders {
+		text = "last leader " + leaders[len(leaders)-1]
+	}
+	// An ordinary election is already in the gap.
+	if leaderless := c.longestWithoutLeader(); leaderless >= 3*time.Second {
+		text += "; none seen for " + formatDuration(leaderless)
+	}
+	return fmt.Sprintf("%d (%s)", len(c.Elected), text)
 }
 
-// notes returns the figures of a step as one line. f may be nil.
-func (f *ClientFigures) notes() []string {
-	if f == nil {
+// longestWithoutLeader returns the longest time from one leader's last claim to lead until the next leader's first, or until the end.
+func (c *Clients) longestWithoutLeader() (longest time.Duration) {
+	for _, m := range c.Measurements {
+		for i, leader := range m.Leaders {
+			next := m.To
+			if i+1 < len(m.Leaders) {
+				next = m.Leaders[i+1].From
+			}
+			longest = max(longest, next.Sub(leader.To))
+		}
+	}
+	return longest
+}
+
+// clientNotes returns those figures of a step that stand out from a healthy cluster's, as one line.
+func (r Report) clientNotes(i int) []string {
+	const notableGap, notableLatency = 500 * time.Millisecond, 100 * time.Millisecond
+	var parts []string
+	if gap := r.gapOfStep(i); gap.Duration >= notableGap {
+		parts = append(parts, "gap "+gap.text())
+	}
+	// Writes that have waited for the end of a gap are slow too, but say nothing new.
+	step := r.Scenario.Steps[i]
+	if f := step.Clients; f != nil && !step.Final && f.MedianLatency >= max(notableLatency, f.LongestGap.Duration) {
+		parts = append(parts, "latency "+f.latencyText())
+	}
+	if parts == nil {
 		return nil
-	}
-	parts := []string{"gap " + f.LongestGap.text()}
-	if f.Acknowledged > 0 {
-		parts = append(parts, f.latencyText())
-	}
-	if failures := f.failureTexts(); len(failures) > 0 {
-		parts = append(parts, strings.Join(failures, ", ")+" of "+pluralize(f.writes(), "write"))
-	}
-	if len(f.Elected) > 0 {
-		parts = append(parts, "elected "+strings.Join(f.Elected, ", then "))
 	}
 	return []string{strings.Join(parts, "; ")}
 }
 
 func (g Gap) text() string {
-	if g.AtLeast {
+	switch {
+	case g.AtMost > 0:
+		return formatShortDuration(g.Duration) + " to " + formatShortDuration(g.AtMost)
+	case g.AtLeast:
 		return "at least " + formatShortDuration(g.Duration)
 	}
 	return formatShortDuration(g.Duration)
@@ -168,27 +248,9 @@ func formatLatency(d time.Duration) string {
 	return formatShortDuration(d)
 }
 
-// failureTexts returns the shares of rejected and of unanswered writes, if there are any.
-func (f ClientFigures) failureTexts() (texts []string) {
-	if f.Rejected > 0 {
-		texts = append(texts, formatShare(f.Rejected, f.writes())+" rejected")
-	}
-	if f.Unanswered > 0 {
-		texts = append(texts, formatShare(f.Unanswered, f.writes())+" unanswered")
-	}
-	return texts
-}
-
-// formatShare formats a positive share in whole percent, rounded down.
-func formatShare(part, whole int64) string {
-	if 100*part < whole {
-		return "<1%"
-	}
-	return fmt.Sprintf("%d%%", 100*part/whole)
-}
-
 // addClients marks the leaders in the members' lanes, and adds a lane for the longest gap.
-func (v *timeView) addClients(c *Clients, axis timeline) {
+func (v *timeView) addClients(r Report, axis timeline) {
+	c := r.Clients
 	if c == nil {
 		return
 	}
@@ -202,7 +264,8 @@ func (v *timeView) addClients(c *Clients, axis timeline) {
 			}
 		}
 	}
-	if gap := c.LongestGap; gap.Duration > 0 {
+	gap := c.LongestGap
+	if spansPause := gap.Length()-gap.Duration > writeSpacing; gap.Duration > 0 && r.showsGap() && !spansPause {
 		part := axis.segment(gap.From, gap.To, clientsUnserved, gap.text())
 		part.Title = fmt.Sprintf("longest gap: %s, between %s and %s", gap.text(), axis.offset(gap.From), axis.offset(gap.To))
 		v.Lanes = append(v.Lanes, lane{Name: "longest gap", Parts: []segment{part}})

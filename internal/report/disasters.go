@@ -27,7 +27,7 @@ func WriteDisasters(w io.Writer, s Summary, skipped []Skipped) error {
 			duration = r.timeAnswer().Short
 		}
 		note := r.Mistake()
-		if r.PassedWithoutRestore() {
+		if r.lacksRestore() {
 			note = withoutRestore
 		}
 		rows = append(rows, []string{r.Spec.Disaster, r.Result().label(), lost, duration, printable(note)})

@@ -128,13 +128,12 @@ type Drawn struct {
 	Steps   int    // the number in a sequence
 	Elapsed time.Duration
 
-	PassedWithoutRestore bool
-	Warnings             []string
+	Warnings []string
 }
 
 // WriteDrawn writes a one-line result for a rehearsal of an exploration, followed by its warnings.
 func WriteDrawn(w io.Writer, d Drawn, s Style) error {
-	label := paddedLabel(d.Result, colorOf(d.Result, d.PassedWithoutRestore), s)
+	label := paddedLabel(d.Result, d.Result, s)
 	if d.Known {
 		label = fmt.Sprintf("%-*s", len(NoVerdict.label()), labelKnown)
 	}
@@ -143,7 +142,7 @@ func WriteDrawn(w io.Writer, d Drawn, s Style) error {
 		drawn = pluralize(int64(d.Steps), "step") + " with " + drawn
 	}
 	line := fmt.Sprintf("%3d  %s  %4.0fs  %s", d.Number, label, d.Elapsed.Seconds(), printable(drawn))
-	lines := []string{line + withoutRestoreNote(d.PassedWithoutRestore)}
+	lines := []string{line}
 	for _, warning := range d.Warnings {
 		lines = append(lines, "     warning: "+printable(warning))
 	}

@@ -164,7 +164,7 @@ func (c Comparison) Past() RunSummary {
 	test := fmt.Sprintf("%s, %s compared", c.Title, pluralize(int64(len(c.Ways)), "recovery method"))
 	entry := RunSummary{Folder: c.Folder, Kind: KindRehearsal, Test: test, Result: c.Result(), Labels: c.Labels}
 	tried := c.summaryOfTriedMethods()
-	entry.PassedWithoutRestore = entry.Result == Passed && tried.countWithoutRestore() == len(tried.Drills)
+	entry.PassedWithoutRestore = entry.Result == Passed && !slices.ContainsFunc(tried.Drills, func(r Report) bool { return !r.continued() })
 	var reasons []string
 	for _, method := range c.Ways {
 		if reason := method.report().whyNotPassed(); method.Closed == "" && reason != "" {
@@ -214,13 +214,18 @@ func (entry RunSummary) Label() string {
 }
 
 // Color returns the result in whose color the run is shown.
-func (entry RunSummary) Color() Result { return colorOf(entry.Result, entry.PassedWithoutRestore) }
+func (entry RunSummary) Color() Result { return colorOf(entry.Result, entry.LacksRestore()) }
+
+// LacksRestore reports whether the run passed without the restore that it was meant to test.
+func (entry RunSummary) LacksRestore() bool {
+	return entry.PassedWithoutRestore && entry.Kind.testsRestore()
+}
 
 // Details returns why the run did not pass or that it restored nothing, the first few counts that dropped since the previous backup, and
 // the labels.
 func (entry RunSummary) Details() string {
 	var details []string
-	if entry.PassedWithoutRestore {
+	if entry.LacksRestore() {
 		details = append(details, withoutRestore)
 	}
 	if entry.Reason != "" {

@@ -32,7 +32,7 @@ func TestHistoryGoldenFile(t *testing.T) {
 	runs[2].Reason = "the disk is full"
 	runs[3].Fell = []string{"secrets: 412 → 37"}
 	runs[3].Reports = []string{"0badcafe/routes/snapshot/report.html", "0badcafe/routes/db/report.html"}
-	runs[4].Reason = "RTO 1m: 1m10s, MISSED"
+	runs[4].Reason = "RTO MISSED: 1m10s, 1m allowed"
 	runs[4].Reports = []string{"0badf00d/report.html"}
 	style := regexp.MustCompile(`(?s)<style>.*</style>`)
 	golden(t, "history.html", style.ReplaceAllString(historyPage(t, runs...), "<style></style>"))

@@ -42,7 +42,7 @@ func (r Report) label() string {
 	if r.isFailedJob() {
 		return failedJobLabel
 	}
-	if r.PassedWithoutRestore() {
+	if r.lacksRestore() {
 		return Passed.label() + " " + withoutRestore
 	}
 	return r.Result().label()

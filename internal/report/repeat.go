@@ -13,7 +13,7 @@ func WriteLine(w io.Writer, r Report, elapsed time.Duration, s Style) error {
 	numberWidth := len(strconv.Itoa(r.Of))
 	line := fmt.Sprintf("%*d/%d  %s  %4.0fs  seed %-10d  %s",
 		numberWidth, r.Number, r.Of, paddedLabel(r.Result(), r.color(), s), elapsed.Seconds(), r.Seed, printable(r.Title))
-	return WriteLines(w, []string{line + withoutRestoreNote(r.PassedWithoutRestore())})
+	return WriteLines(w, []string{line + withoutRestoreNote(r.lacksRestore())})
 }
 
 // paddedLabel returns the result's label, padded to the width of the longest one.

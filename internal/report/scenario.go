@@ -39,6 +39,8 @@ type ScenarioStep struct {
 	Unobserved bool `json:"unobserved,omitempty"`
 	// Missed is what an expect step observed instead of what the user requires. It is empty if the expectation was met.
 	Missed string `json:"missed,omitempty"`
+	// Failure is why the application's check failed in this step, if it did.
+	Failure string `json:"failure,omitempty"`
 	// Recovery is set if the step restored a backup, forced a new cluster, or healed a cluster that had no quorum.
 	Recovery *ScenarioRecovery `json:"recovery,omitempty"`
 	// Clients is nil unless the workload was measured during the step. Its gap is the longest that overlaps the step, at its full length.
@@ -77,6 +79,19 @@ func (s *Scenario) hasFinished() bool {
 	return slices.ContainsFunc(s.Steps, func(step ScenarioStep) bool { return step.Final && step.Done })
 }
 
+// firstUnobserved returns the index of the first step whose gap in writes is unknown, or -1. The scenario may be nil.
+func (s *Scenario) firstUnobserved() int {
+	if s == nil {
+		return -1
+	}
+	return slices.IndexFunc(s.Steps, func(step ScenarioStep) bool { return step.Unobserved })
+}
+
+// replacesCluster reports whether a step has restored a backup or forced a new cluster.
+func (s *Scenario) replacesCluster() bool {
+	return s.count(func(r ScenarioRecovery) bool { return r.History > 0 }) > 0
+}
+
 // count returns the number of recoveries that match.
 func (s *Scenario) count(match func(ScenarioRecovery) bool) (n int) {
 	for _, recovered := range s.Recoveries() {
@@ -93,7 +108,7 @@ func (s *Scenario) timeText() string {
 	switch withQuorum := s.count(func(r ScenarioRecovery) bool { return !r.QuorumLost }); {
 	case withQuorum == 0:
 	case withQuorum == len(s.Recoveries()):
-		text = "from the recovery step to the first write; quorum was not lost"
+		text = "from the recovery step to the first write"
 	default:
 		text = "from the fault that cost quorum, or else from the recovery step, to the first write, excluding wait steps"
 	}

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -48,7 +49,7 @@ func (r Report) stepRow(i int) stepRow {
 		Result:   Passed,
 		Duration: formatShortDuration(step.Duration),
 		Text:     step.Text,
-		Notes:    slices.Concat(r.recoveryNotes(step), step.Leased.Lines(), step.Clients.notes()),
+		Notes:    slices.Concat(r.recoveryNotes(step), step.Leased.Lines(), r.clientNotes(i)),
 	}
 	if !step.Final {
 		row.Number = strconv.Itoa(i + 1)
@@ -58,23 +59,32 @@ func (r Report) stepRow(i int) stepRow {
 		row.Text += " (" + strings.Join(step.Members, ", ") + ")"
 	}
 	if i == len(r.Scenario.Steps)-1 { // a run stops at the step after which it sees a problem, even if that step has finished
-		row.Result = r.resultWithoutTargets()
+		row.Result = r.resultOfLastStep()
 	}
 	for _, target := range r.Targets {
-		if step.Recovery.misses(target) || r.stepMissingRTO(target) == i {
+		if step.Recovery.misses(target) || r.gapMisses(i, target) {
 			row.Result = Failed
 			row.Notes = append(row.Notes, "target missed: "+targetLabel(target.Name))
 		}
 	}
-	if step.Missed != "" {
+	if failure := cmp.Or(step.Missed, step.Failure); failure != "" {
 		row.Result = Failed
-		row.Notes = append(row.Notes, step.Missed)
+		row.Notes = append(row.Notes, failure)
 	}
 	if !step.Done {
 		row.Result = worstResult(row.Result, NoVerdict)
 		row.Notes = append(row.Notes, "the run stopped here")
 	}
 	return row
+}
+
+// resultOfLastStep returns the result of the run without what an earlier step already shows: the targets, and the application's check.
+func (r Report) resultOfLastStep() Result {
+	isBlamed := func(step ScenarioStep) bool { return step.Failure != "" }
+	if r.outcome() == verify.Intact && slices.ContainsFunc(r.Scenario.Steps, isBlamed) {
+		return Passed
+	}
+	return r.resultWithoutTargets()
 }
 
 // misses reports whether the recovery, which may be nil, is one of those that made the scenario miss a target.
@@ -101,9 +111,6 @@ func (r Report) recoveryNotes(step ScenarioStep) []string {
 	text := "recovered in " + formatDuration(recovered.RTO.Total)
 	if !step.Done { // the cluster may lack its data
 		text = "first write after " + formatDuration(recovered.RTO.Total)
-	}
-	if !recovered.QuorumLost {
-		text += " (quorum was not lost)"
 	}
 	if recovered.Loss != nil {
 		text += fmt.Sprintf(" at revision %d, %s lost", recovered.RestorePoint, pluralize(recovered.Loss.Writes, "acknowledged write"))

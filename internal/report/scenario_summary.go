@@ -41,9 +41,6 @@ func WriteScenarios(w io.Writer, s Summary, planned int) error {
 	for i, r := range s.Drills {
 		const maxNoteColumns = 100 // the scenario's own result has the rest
 		note := wrap.Truncate(r.whyNotPassed(), maxNoteColumns)
-		if r.PassedWithoutRestore() {
-			note = withoutRestore
-		}
 		label := r.Result().label()
 		if s.isKnown(i) {
 			label = labelKnown

@@ -67,7 +67,7 @@ func TestScenariosEndWithOneSummary(t *testing.T) {
 	missed := asScenario(intactDrill(), "a.yaml", 2*time.Second).Hold(report.Goals{RTO: new(time.Second)})
 	s := summaryOf(missed, asScenario(intactDrill(), "b.yaml", time.Second))
 	want := `SCENARIO            RESULT  RECOVERY
-Site lost (a.yaml)  FAILED  2.0s      RTO 1s: 2.0s, MISSED
+Site lost (a.yaml)  FAILED  2.0s      RTO MISSED: 2.0s, 1s allowed
 Site lost (b.yaml)  PASSED  1.0s
 2 of 3 scenarios in 0s: 1 PASSED, 1 FAILED
 `

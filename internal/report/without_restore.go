@@ -9,6 +9,13 @@ const withoutRestore = "without a restore"
 // own data.
 func (r Report) PassedWithoutRestore() bool { return r.Result() == Passed && r.continued() }
 
+// lacksRestore reports whether the drill passed without the restore that it was meant to test. That deserves a warning, which a drill does
+// not if the user has chosen a recovery without a restore.
+func (r Report) lacksRestore() bool { return r.PassedWithoutRestore() && r.Kind().testsRestore() }
+
+// testsRestore reports whether a restore is the subject of every run of the kind. In a rehearsal, the user selects the recovery.
+func (k Kind) testsRestore() bool { return k != KindRehearsal }
+
 // continued reports whether the recovered cluster is the old one. An external restore can reproduce the old cluster ID, so only the
 // members' Raft logs, from which WentOn is derived, tell the two apart. The drill's own restores always use a new token.
 func (r Report) continued() bool {
@@ -18,20 +25,21 @@ func (r Report) continued() bool {
 	return !r.fromBackup() && r.Identity.NewCluster != 0 && r.Identity.NewCluster == r.Identity.OldCluster
 }
 
-// color returns the result in whose color the report's result is shown. Green is reserved for a restore.
-func (r Report) color() Result { return colorOf(r.Result(), r.PassedWithoutRestore()) }
+// color returns the result in whose color the report's result is shown.
+func (r Report) color() Result { return colorOf(r.Result(), r.lacksRestore()) }
 
-func colorOf(result Result, passedWithoutRestore bool) Result {
-	if passedWithoutRestore {
+func colorOf(result Result, lacksRestore bool) Result {
+	if lacksRestore {
 		return NoVerdict
 	}
 	return result
 }
 
-// withoutGreen returns the answers of a drill that passed without a restore. The first is highlighted, and the others are neutral.
+// withoutGreen returns the answers of a drill that passed without a restore. The first is highlighted, and the others are neutral
+// unless they have met a target.
 func withoutGreen(answers []answer) []answer {
 	for i := range answers {
-		if answers[i].Class == Passed {
+		if answers[i].Class == Passed && len(answers[i].Targets) == 0 {
 			answers[i].Class = ""
 		}
 	}
@@ -55,10 +63,10 @@ func withoutRestoreNote(passedWithoutRestore bool) string {
 	return "  (" + withoutRestore + ")"
 }
 
-// countWithoutRestore returns the number of drills that passed without a restore.
+// countWithoutRestore returns the number of drills that passed without the restore that they were meant to test.
 func (s Summary) countWithoutRestore() (n int) {
 	for _, r := range s.Drills {
-		if r.PassedWithoutRestore() {
+		if r.lacksRestore() {
 			n++
 		}
 	}

@@ -49,7 +49,6 @@ func TestEveryFormSaysThatNothingWasRestored(t *testing.T) {
 		report report.Report
 		want   bool
 	}{
-		"restart":                  {restartedDrill(), true},
 		"runbook that restarts":    {external(restartedDrill(), verify.ExternalRecovery{WentOn: true}), true},
 		"players who restart":      {external(restartedDrill(), verify.ExternalRecovery{WentOn: true, People: true}), true},
 		"restore":                  {intactDrill(), false},
@@ -72,6 +71,32 @@ func TestEveryFormSaysThatNothingWasRestored(t *testing.T) {
 		if test.want && test.report.Result() != report.Passed {
 			t.Errorf("%s: the result is %s, want passed", name, test.report.Result())
 		}
+	}
+}
+
+func TestChosenRestartIsAPlainPass(t *testing.T) {
+	forms := allForms(t, restartedDrill())
+	for form, want := range map[string]string{
+		"text":         "\x1b[32mPASSED\x1b[0m\n",
+		"HTML":         `<header class="passed"`,
+		"JSON":         `"passedWithoutRestore": true`,
+		"history JSON": `"passedWithoutRestore": true`,
+		"history HTML": `passed">PASSED`,
+	} {
+		if !strings.Contains(forms[form], want) {
+			t.Errorf("%s lacks %q", form, want)
+		}
+	}
+	if strings.Contains(forms["HTML"], "restore point") || strings.Contains(forms["JUnit"], `name="restore"`) {
+		t.Error("the page or the JUnit file speaks of a restore")
+	}
+}
+
+func TestPageShowsEtcdFlags(t *testing.T) {
+	r := restartedDrill()
+	r.Spec.EtcdFlags = []string{"auto-compaction-retention=7h"}
+	if !strings.Contains(allForms(t, r)["HTML"], r.Spec.EtcdFlags[0]) {
+		t.Error("the page lacks the flag")
 	}
 }
 

@@ -82,6 +82,9 @@ func (s *State) IsFull() bool {
 	return slices.ContainsFunc(s.members, func(m member) bool { return m.full })
 }
 
+// RejectsPuts reports whether an alarm is active, or would be raised by the next put.
+func (s *State) RejectsPuts() bool { return s.conditions.hasAlarm() || s.IsFull() }
+
 func (s *State) fillQuota(Step) {
 	s.conditions.apply(RequestAlarmNoSpace)
 	s.conditions.fillerCompacted = false

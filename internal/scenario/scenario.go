@@ -85,7 +85,9 @@ func (s Step) Restores() bool {
 func (s Step) EndsHistory() bool { return s.Restores() || s.Method == recovery.RouteForce }
 
 // Disrupts reports whether the step can make clients' requests fail, or discard their writes.
-func (s Step) Disrupts() bool { return kindOf(s.Verb).disrupts }
+func (s Step) Disrupts() bool {
+	return kindOf(s.Verb).disrupts || s.Request == RequestAlarmNoSpace || s.Request == RequestAlarmCorrupt
+}
 
 // methods returns the values of a Recover step.
 func methods() []string {

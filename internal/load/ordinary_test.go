@@ -1,0 +1,93 @@
+package load
+
+import (
+	"context"
+	"errors"
+	"reflect"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/etcd-drill/etcd-drill/internal/ledger"
+	"github.com/etcd-drill/etcd-drill/internal/load/loadtest"
+	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+)
+
+func TestSummarize(t *testing.T) {
+	at := func(tick int) time.Time { return time.Unix(0, 0).Add(time.Duration(tick) * ordinaryInterval) }
+	// Each character is one read: successful, failed or canceled.
+	const results = "..x.x...............xx.c.xc.c"
+	var requests []*ordinaryRequest
+	for i, result := range results {
+		requests = append(requests, &ordinaryRequest{sentAt: at(i), failed: result != '.', canceled: result == 'c'})
+	}
+	want := ledger.Sample{
+		Reads:   ledger.Requests{Sent: 23, Failed: 4},
+		Pending: 2,
+		Failures: []ledger.Failures{
+			{Period: ledger.Period{From: at(2), To: at(5)}},
+			{Period: ledger.Period{From: at(20), To: at(22)}, AtLeast: true},
+		},
+	}
+	if got := summarize(requests, at(len(results))); !reflect.DeepEqual(got, want) {
+		t.Errorf("got %+v, want %+v", got, want)
+	}
+}
+
+// A frozen member never responds, so the pause and Stop can only return by canceling the requests.
+func TestOrdinaryClientDoesNotCountCanceledRequests(t *testing.T) {
+	if testing.Short() {
+		t.Skip("starts etcd")
+	}
+	ctx := t.Context()
+	member := loadtest.StartMember(t)
+	l, err := Start(ctx, Options{
+		Targets: []Target{member}, Ledger: newMemLedger(), Profile: Puts, Keys: 1, Workers: 1, WriteInterval: time.Hour, DigestKey: digestKey(),
+	})
+	check(t, err)
+	check(t, l.AwaitFilled(ctx))
+	before := member.Revision(t)
+	client, err := l.StartOrdinaryClient(ctx, []string{member.Name()})
+	check(t, err)
+	await.Sleep(ctx, 5*ordinaryInterval)
+	member.Signal(t, syscall.SIGSTOP)
+	await.Sleep(ctx, longPending+3*ordinaryInterval)
+	l.PauseWrites()
+	member.Signal(t, syscall.SIGCONT)
+	sample := client.Stop()
+	_, err = l.Stop(ctx)
+	check(t, err)
+	if sample.Reads.Sent == 0 || sample.Pending == 0 || sample.Failures != nil {
+		t.Errorf("got %+v, want successful and pending requests, and no failure", sample)
+	}
+	if after := member.Revision(t); after != before {
+		t.Errorf("the revision went from %d to %d", before, after)
+	}
+}
+
+func TestMeasuredWriteIsAbandonedOnlyIfStuck(t *testing.T) {
+	for name, c := range map[string]struct {
+		event func(*Load) // happens after 2 seconds
+		want  time.Duration
+	}{
+		"slow":                            {func(*Load) {}, Patience},
+		"overtaken at a different member": {func(l *Load) { l.latestServedCalls[1].Store(l.clock()) }, Patience},
+		"overtaken at its member":         {func(l *Load) { l.latestServedCalls[0].Store(l.clock()) }, 2 * time.Second},
+		"paused":                          {func(l *Load) { l.PauseWrites() }, 2 * time.Second},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			l := &Load{options: Options{}.withDefaults(), startedAt: time.Now().Add(-time.Minute), latestServedCalls: make([]atomic.Int64, 2)}
+			l.isMeasured.Store(true)
+			start := time.Now()
+			ctx, cancel := l.limitWrite(t.Context(), 0)
+			defer cancel()
+			time.AfterFunc(2*time.Second, func() { c.event(l) })
+			<-ctx.Done()
+			if got := time.Since(start); (got-c.want).Abs() > standbyInterval || !errors.Is(context.Cause(ctx), context.DeadlineExceeded) {
+				t.Errorf("%s: ended after %s with %v, want a timeout after %s", name, got, context.Cause(ctx), c.want)
+			}
+		})
+	}
+}
