@@ -1,5 +1,5 @@
-// Package scenario_test compares the duration of a scenario with that of the same rehearsal. Run it with "make bench-scenario", which
-// builds the binary.
+// Package scenario_test compares the duration of a scenario with that of the same rehearsal, or whole runs with those of an earlier build.
+// Run it with "make bench-scenario", which builds the binaries.
 package scenario_test
 
 import (
@@ -12,6 +12,8 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/bench/internal/stats"
 )
+
+const binary = "../../build/etcd-drill"
 
 // firstRehearsal is the disaster and the recovery of the first default rehearsal.
 const firstRehearsal = "steps: [kill: quorum, backup: survivor, restore: survivor]"
@@ -40,7 +42,7 @@ func BenchmarkScenarioVsRehearsal(b *testing.B) {
 func seconds(b *testing.B, flags ...string) float64 {
 	start := time.Now()
 	args := append([]string{"rehearse", "--keep", "none", "--out", filepath.Join(b.TempDir(), "drill")}, flags...)
-	if output, err := exec.Command("../../build/etcd-drill", args...).CombinedOutput(); err != nil {
+	if output, err := exec.Command(binary, args...).CombinedOutput(); err != nil {
 		b.Fatalf("%v\n%s", err, output)
 	}
 	return time.Since(start).Seconds()
