@@ -164,11 +164,22 @@ func observeNoSurvivors(ctx context.Context, o *Outage, urls map[string]string) 
 		return proof, observeRunningVictims(ctx, o)
 	}
 	group, ctx := errgroup.WithContext(ctx)
-	for _, name := range o.Victims {
-		group.Go(func() error { return checkPortClosed(ctx, name, urls[name]) })
+	site, ok := o.cluster.Site().(addressReleaser)
+	releasesAddresses := ok && site.ReleasesAddresses()
+	for _, v := range o.victims {
+		group.Go(func() error {
+			if releasesAddresses && exitsWithin(ctx, v, readTimeout) {
+				return nil
+			}
+			return checkPortClosed(ctx, v.Name(), urls[v.Name()])
+		})
 	}
 	return proof, group.Wait()
 }
+
+// addressReleaser is a harness.Site on which a member's address can cease to exist when the member exits, as a container's does. No process
+// outlives such a member, and a connection attempt would only wait for its timeout.
+type addressReleaser interface{ ReleasesAddresses() bool }
 
 // observeRunningVictims returns a quorumKeptError if any victim responds to a request within the outage's window.
 func observeRunningVictims(ctx context.Context, o *Outage) error {

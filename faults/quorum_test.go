@@ -1,0 +1,57 @@
+package faults
+
+import (
+	"context"
+	"errors"
+	"math/rand/v2"
+	"net"
+	"testing"
+
+	"github.com/etcd-drill/etcd-drill/harness"
+)
+
+// releasingSite is a site that may release the addresses of members that exit.
+type releasingSite struct {
+	singleNodeSite
+	releases bool
+}
+
+func (s releasingSite) ReleasesAddresses() bool { return s.releases }
+
+// unwatchedNode is a node whose exit the runtime cannot confirm.
+type unwatchedNode struct{ harness.Node }
+
+func (unwatchedNode) Wait(context.Context) (harness.Exit, error) {
+	return harness.Exit{}, errors.New("no response")
+}
+
+func TestOpenPortIsIgnoredOnlyIfTheAddressWasReleased(t *testing.T) {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer listener.Close() //nolint:errcheck // nothing was written
+	for name, c := range map[string]struct {
+		node           harness.Node
+		releases, lost bool
+	}{
+		"a container has exited":            {node: new(exitedNode), releases: true, lost: true},
+		"a container may be running":        {node: unwatchedNode{}, releases: true},
+		"a local process has left its port": {node: new(exitedNode)},
+	} {
+		site := releasingSite{singleNodeSite: singleNodeSite{node: c.node}, releases: c.releases}
+		layout, err := harness.NewLayout(site, 1, "token")
+		if err != nil {
+			t.Fatal(err)
+		}
+		cluster, err := harness.Prepare(t.Context(), site, harness.ClusterSpec{Layout: layout})
+		if err != nil {
+			t.Fatal(err)
+		}
+		outage := newOutage(Kill(All), Scene{Cluster: cluster, Pick: rand.New(rand.NewPCG(1, 0))}, cluster.Members())
+		proof, err := observeQuorum(t.Context(), outage, map[string]string{"m1": "http://" + listener.Addr().String()})
+		if err != nil || proof.Lost != c.lost {
+			t.Errorf("%s: got %+v, %v; want quorum lost: %t", name, proof, err, c.lost)
+		}
+	}
+}
