@@ -16,7 +16,6 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/collect"
 	"github.com/etcd-drill/etcd-drill/internal/load"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
-	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
@@ -269,7 +268,7 @@ const maxIdleAttempts = 3
 // a lease expiry, and applying an expiry twice changes nothing.
 func (c *crashTest) killWhileIdle(ctx context.Context, lastPut verify.Canary) error {
 	for range maxIdleAttempts {
-		if err := await.Pause(ctx, flushDelay); err != nil {
+		if err := admin.FlushAll(ctx, c.cluster); err != nil {
 			return err
 		}
 		revision, err := c.cluster.Members()[0].Revision(ctx)

@@ -8,7 +8,9 @@ import (
 	"sync"
 	"time"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/collect"
@@ -54,6 +56,26 @@ func DefragmentAll(ctx context.Context, cluster *harness.Cluster) error {
 		}
 	}
 	return nil
+}
+
+// FlushAll returns when every member's database file contains all writes that the member has applied.
+func FlushAll(ctx context.Context, cluster *harness.Cluster) error {
+	var group errgroup.Group
+	for _, m := range cluster.Members() {
+		group.Go(func() error {
+			if err := runOnMember(ctx, m, flush); err != nil {
+				return fmt.Errorf("flush the database of %s: %w", m.Name(), err)
+			}
+			return nil
+		})
+	}
+	return group.Wait()
+}
+
+// flush requests the hash of the database, for which the member first commits its pending writes (server/storage/mvcc/kvstore.go, hash).
+func flush(ctx context.Context, client *clientv3.Client) error {
+	_, err := pb.NewMaintenanceClient(client.ActiveConnection()).Hash(ctx, &pb.HashRequest{})
+	return err
 }
 
 // runOnMember connects to a member and runs the task on it.
