@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -14,22 +15,28 @@ import (
 
 // UnexpectedExits returns the unexpected exits in the clusters: those of members that the drill neither stopped nor killed, and those
 // that a Go runtime error caused. No fault excuses a runtime error, even if the member was expected to exit or has since been restarted.
-func UnexpectedExits(ctx context.Context, clusters []*harness.Cluster) (exits []harness.Ending) {
-	seen := map[*harness.Member]bool{} // after a membership change, a member appears in several clusters
+func UnexpectedExits(ctx context.Context, clusters []*harness.Cluster) []harness.Ending {
+	var members []*harness.Member
 	for _, cluster := range clusters {
 		for _, m := range cluster.Members() {
-			if seen[m] {
-				continue
-			}
-			seen[m] = true
-			if crash := crashOf(ctx, m); crash != "" {
-				exits = append(exits, harness.Ending{Member: m.Name(), Code: crashCode, Log: crash})
-			} else if exit, exited := m.Ended(ctx); exited {
-				exits = append(exits, exit)
+			if !slices.Contains(members, m) { // after a membership change, a member appears in several clusters
+				members = append(members, m)
 			}
 		}
 	}
-	return exits
+	exits := make([]harness.Ending, len(members))
+	var wg sync.WaitGroup
+	for i, m := range members {
+		wg.Go(func() { // Ended blocks for a moment if the member is running
+			if crash := crashOf(ctx, m); crash != "" {
+				exits[i] = harness.Ending{Member: m.Name(), Code: crashCode, Log: crash}
+			} else if exit, exited := m.Ended(ctx); exited {
+				exits[i] = exit
+			}
+		})
+	}
+	wg.Wait()
+	return slices.DeleteFunc(exits, func(exit harness.Ending) bool { return exit == harness.Ending{} })
 }
 
 // crashCode is the exit code of a Go program after a runtime error.
