@@ -152,11 +152,21 @@ func (o *Outage) rollBack(ctx context.Context) error {
 
 // undo heals every victim without waiting for the cluster to recover.
 func (o *Outage) undo(ctx context.Context) error {
-	var errs []error
-	for _, v := range o.victims {
-		if err := o.injury.Heal(ctx, v); err != nil {
-			errs = append(errs, fmt.Errorf("heal %s: %w", v.Name(), err))
+	_, concurrent := o.injury.(killFault) // a custom fault's Heal need not be safe for concurrent use
+	var wg sync.WaitGroup
+	errs := make([]error, len(o.victims))
+	for i, v := range o.victims {
+		heal := func() {
+			if err := o.injury.Heal(ctx, v); err != nil {
+				errs[i] = fmt.Errorf("heal %s: %w", v.Name(), err)
+			}
+		}
+		if concurrent {
+			wg.Go(heal)
+		} else {
+			heal()
 		}
 	}
+	wg.Wait()
 	return errors.Join(errs...)
 }
