@@ -161,6 +161,16 @@ func (c *crashTest) run(ctx context.Context) (err error) {
 	if healed.Ledger, err = c.workload.Stop(ctx); err != nil {
 		return err
 	}
+	return c.finish(ctx, healed)
+}
+
+// finish follows the workload. It kills and restarts the idle members, and sets the verdict.
+func (c *crashTest) finish(ctx context.Context, healed Healed) (err error) {
+	if checkClients := healed.Ledger.checkClients; checkClients != nil {
+		var wg sync.WaitGroup
+		defer wg.Wait()
+		wg.Go(func() { _, _ = checkClients() }) // the restart mostly waits, and checkClients keeps its result for the verdict
+	}
 	if healed.Canary, err = c.awaitServing(ctx); err != nil {
 		return err
 	}
@@ -172,7 +182,7 @@ func (c *crashTest) run(ctx context.Context) (err error) {
 	if err := checkCompacted(ctx, c.cluster, healed.base.Revision); err != nil {
 		return err
 	}
-	c.verdict, err = d.VerifyHealed(ctx, healed)
+	c.verdict, err = c.drill.VerifyHealed(ctx, healed)
 	return err
 }
 
