@@ -87,7 +87,11 @@ type Sighting struct {
 
 // Name returns the member's name and address for use in messages.
 func (s Sighting) Name() string {
-	return strings.TrimSpace(s.Self.Name + " (" + cmp.Or(s.PeerURL, s.ClientURL) + ")")
+	address := cmp.Or(s.PeerURL, s.ClientURL)
+	if s.Self.Name == "" {
+		return address
+	}
+	return s.Self.Name + " (" + address + ")"
 }
 
 // IsAt reports whether the member has one of the peer URLs.

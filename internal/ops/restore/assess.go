@@ -127,39 +127,48 @@ func replaceAdvice(self Member) string {
 }
 
 func (s situation) checkQuorum() error {
-	members := s.oldWithQuorum()
-	if members == nil || s.force {
+	members := s.oldWithPossibleQuorum()
+	switch {
+	case members == nil || s.force:
 		return nil
-	}
-	if len(members[0].List) == 1 && len(s.members) == 1 { // there is no member to replace, and no other node
+	case !hasQuorum(members):
+		return fmt.Errorf("%w (cluster %s: %s).\nEnough members are running for quorum, but they could not be read at a client URL. "+
+			"Either they have had no leader since they started, or this host cannot reach their client URLs.\n%s\n"+
+			"To restore the backup and lose all later writes, stop these members and run the command again, or add --force",
+			ErrQuorumUnknown, members[0].Cluster, namesOf(members),
+			s.withPlanAdvice(members, "To find out, and to keep their writes, run `etcd-drill diagnose` on their hosts."))
+	case len(members[0].List) == 1 && len(s.members) == 1: // there is no member to replace, and no other node
 		return fmt.Errorf("%w (cluster %s: %s).\nTo roll it back to the backup and lose all later writes, add --force",
 			ErrHasQuorum, members[0].Cluster, namesOf(members))
 	}
-	const planAdvice = "If the other nodes have already been restored, run the --plan command that the first node printed."
-	advice := replaceAdvice(s.self)
-	switch last := s.local.last(); {
-	case last.fits(s.source, s.members) && last.clusterID() == members[0].Cluster:
-		advice = fmt.Sprintf("The cluster has already been restored from this backup. Restore any remaining nodes with --plan %s.\n%s",
-			last.plan, advice)
-	case !s.createsPlan: // the user has already specified a plan, so there is no need to suggest one
-	case members[0].sharesMember(s.source):
-		advice += "\n" + planAdvice
-	default:
-		advice = "The cluster's member IDs differ from the backup's, so it has probably been restored already. " + planAdvice + "\n" + advice
-	}
 	return fmt.Errorf("%w (cluster %s: %s), so it does not need a restore.\n%s\n"+
 		"To roll the whole cluster back to the backup and lose all later writes, add --force",
-		ErrHasQuorum, members[0].Cluster, namesOf(members), advice)
+		ErrHasQuorum, members[0].Cluster, namesOf(members), s.withPlanAdvice(members, replaceAdvice(s.self)))
 }
 
-// oldWithQuorum returns the responding members of an old cluster that has quorum, or nil.
-func (s situation) oldWithQuorum() []sighting {
+// withPlanAdvice adds what to do if the running members are the result of a restore that has not reached every node.
+func (s situation) withPlanAdvice(members []sighting, advice string) string {
+	const planAdvice = "If the other nodes have already been restored, run the --plan command that the first node printed."
+	switch last := s.local.last(); {
+	case last.fits(s.source, s.members) && last.clusterID() == members[0].Cluster:
+		return fmt.Sprintf("The cluster has already been restored from this backup. Restore any remaining nodes with --plan %s.\n%s",
+			last.plan, advice)
+	case !s.createsPlan: // the user has already specified a plan, so there is no need to suggest one
+		return advice
+	case members[0].sharesMember(s.source):
+		return advice + "\n" + planAdvice
+	}
+	return "The cluster's member IDs differ from the backup's, so it has probably been restored already. " + planAdvice + "\n" + advice
+}
+
+// oldWithPossibleQuorum returns the responding members of an old cluster that has or may have quorum, or nil.
+func (s situation) oldWithPossibleQuorum() (found []sighting) {
 	for _, members := range byCluster(s.running.of(oldCluster)) {
-		if hasQuorum(members) {
-			return members
+		if mayHaveQuorum(members) && !hasQuorum(found) {
+			found = members
 		}
 	}
-	return nil
+	return found
 }
 
 // checkOutsiders refuses if a running member of the old cluster is not in the plan. No restore would stop that member, so it would keep
@@ -211,17 +220,20 @@ func (s situation) notices() []notice {
 func (s situation) oldClusterNotices() []notice {
 	remaining := slices.DeleteFunc(s.running.of(oldCluster), func(m sighting) bool { return m.IsAt(s.self.PeerURLs) })
 	switch {
-	case s.force && s.oldWithQuorum() != nil:
+	case s.force && s.oldWithPossibleQuorum() != nil:
 		remain := "No other old members are responding."
 		if len(remaining) > 0 {
 			remain = "These old members are still running: " + namesOf(remaining) + "."
 		}
+		state := "It is unknown whether the old cluster has quorum."
+		if hasQuorum(s.oldWithPossibleQuorum()) {
+			state = "The old cluster still has quorum."
+		}
 		return []notice{noticef(noticeForced,
-			"The old cluster still has quorum. All writes since the backup will be lost, including those that it accepts until its last "+
-				"member stops. %s", remain)}
-	case len(remaining) > 0 && s.oldWithQuorum() == nil:
+			"%s All writes since the backup will be lost, including any that it accepts until its last member stops. %s", state, remain)}
+	case len(remaining) > 0 && s.oldWithPossibleQuorum() == nil:
 		return []notice{noticef(noticeOldMembers,
-			"No old member that responds has quorum. These are still running and can serve stale data until they stop: %s.", namesOf(remaining))}
+			"No old member was seen to have quorum. These are still running and can serve stale data until they stop: %s.", namesOf(remaining))}
 	}
 	return nil
 }
@@ -256,7 +268,7 @@ func (s situation) localNotices() (notices []notice) {
 	case unused:
 	case continues && revision > s.source.RestorePoint:
 		alternative := ""
-		if s.oldWithQuorum() == nil && len(s.running.of(planCluster)) == 0 {
+		if s.oldWithPossibleQuorum() == nil && len(s.running.of(planCluster)) == 0 {
 			alternative = " If a majority of the members still have their data, restarting them would lose nothing."
 		}
 		notices = append(notices, noticef(noticeNewerData,
@@ -298,7 +310,7 @@ func (s situation) isRestored() bool {
 		return false
 	}
 	members := slices.DeleteFunc(slices.Clone(s.running.members), func(m sighting) bool { return m.Cluster != last.clusterID() })
-	if s.force && hasQuorum(members) { // the user wants to roll the restored cluster back again
+	if s.force && mayHaveQuorum(members) { // the user wants to roll the restored cluster back again
 		return false
 	}
 	if !s.local.locked {

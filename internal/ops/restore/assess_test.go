@@ -73,7 +73,18 @@ func TestRefusals(t *testing.T) {
 		"two partitioned old members": {arrange: func(s *situation) { s.see("b", oldCluster); s.see("c", oldCluster) }},
 		"an old majority that cannot be queried": {
 			arrange: func(s *situation) { s.see("b", oldCluster).ClientURL = ""; s.see("c", oldCluster).ClientURL = "" },
-			want:    ErrHasQuorum,
+			want:    ErrQuorumUnknown,
+		},
+		"such a majority, and a member that is cut off from it": {
+			arrange: func(s *situation) {
+				s.see("a", oldCluster)
+				s.see("b", oldCluster).ClientURL = ""
+				s.see("c", oldCluster).ClientURL = ""
+			},
+			want: ErrQuorumUnknown,
+		},
+		"one of two old members that cannot be queried": {
+			arrange: func(s *situation) { s.see("b", oldCluster); s.see("c", oldCluster).ClientURL = "" },
 		},
 		"an old outsider":      {arrange: func(s *situation) { s.see("d", oldCluster) }, want: ErrOutsider, forced: ErrOutsider},
 		"another cluster":      {arrange: func(s *situation) { s.see("d", otherCluster).Quorum = true }},

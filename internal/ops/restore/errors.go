@@ -24,6 +24,8 @@ var (
 	ErrUnknownMember = errors.New("unknown member")
 	// ErrHasQuorum means that the old cluster is still working.
 	ErrHasQuorum = errors.New("the old cluster still has quorum")
+	// ErrQuorumUnknown means that enough members of the old cluster are running for quorum, but that they could not be read.
+	ErrQuorumUnknown = errors.New("it is unknown whether the old cluster has quorum")
 	// ErrOutsider means that a member of the old cluster is running, and that the plan would not replace it.
 	ErrOutsider = errors.New("a member of the old cluster is still running but is not in the plan")
 	// ErrUnidentified means that a server responds at a member's address, but does not reveal its cluster.

@@ -122,22 +122,21 @@ func (s sighting) descendsFrom(ctx context.Context, b backup) (bool, error) {
 	return s.sharesMember(b.source), nil
 }
 
-// hasQuorum reports whether the members of one cluster have quorum. If none of them can be asked, a majority that responds is assumed to
-// have it.
+// hasQuorum reports whether one of the members has been seen to have quorum.
 func hasQuorum(members []sighting) bool {
-	var voters, responding int
-	asked := false
+	return slices.ContainsFunc(members, func(m sighting) bool { return m.Quorum })
+}
+
+// mayHaveQuorum reports whether the members of one cluster have quorum, or a majority of them is running but could not be asked.
+func mayHaveQuorum(members []sighting) bool {
+	var voters, unasked int
 	for _, m := range members {
-		if m.Quorum {
-			return true
-		}
-		asked = asked || m.ClientURL != ""
 		voters = max(voters, len(slices.DeleteFunc(slices.Clone(m.List), func(entry probe.Listed) bool { return entry.Learner })))
-		if !m.Self.Learner {
-			responding++
+		if !m.Self.Learner && m.ClientURL == "" {
+			unasked++
 		}
 	}
-	return !asked && responding > voters/2
+	return hasQuorum(members) || unasked > voters/2
 }
 
 // byCluster groups members by their cluster ID, in the order of their first appearance.
