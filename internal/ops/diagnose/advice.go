@@ -174,22 +174,8 @@ func (c cluster) describeStopped() string {
 func (c cluster) bringBack() (string, []Step) {
 	missing := c.members.in(Down, Silent, Stopped, Hung)
 	local := c.members.local()
-	summary := fmt.Sprintf("The cluster has no quorum, and %s not respond.", subject(missing, "does", "do"))
-	if c.members.hasQuorum() {
-		margin := "has quorum"
-		if len(c.members.in(Serving, Unreachable).voters()) <= c.members.majority() {
-			margin = "is one failure away from losing quorum"
-		}
-		summary = fmt.Sprintf("%s not respond, and the cluster %s.", subject(missing, "does", "do"), margin)
-	}
-	if local.is(NoQuorum) && len(c.members.in(Silent)) == len(c.members)-1 {
-		summary = fmt.Sprintf("%s has no quorum, and %s not respond. This host may be cut off from a cluster that still works.",
-			local.Name, subject(missing, "does", "do"))
-	}
-	var steps []Step
-	if local.isLost() && !c.members.hasQuorum() { // the cluster may have to be restored
-		steps = c.archive()
-	}
+	summary := c.describeMissing(missing)
+	steps := c.offerArchive()
 	if local.is(Stopped, Hung) {
 		steps = append(steps, c.restartSteps()...)
 	}
@@ -206,14 +192,31 @@ func (c cluster) bringBack() (string, []Step) {
 			Alternative: true,
 		}}
 	}
-	if c.hasMoved() && !c.members.hasQuorum() {
-		network = append(network, Step{
-			Text: "Without quorum, the member list cannot be updated. If all members have new addresses, give one host its old address " +
-				"back, or treat the other hosts as gone and restore with the new addresses.",
-			Alternative: true,
-		})
+	if absent := unseen.where(func(m Member) bool { return !m.respondsElsewhere() }); len(absent) > 0 {
+		steps = append(steps, Step{Text: text})
+		network = append(network, c.declareGone(absent)...)
 	}
-	return summary, slices.Concat(steps, []Step{{Text: text}}, c.goTo(unseen.remote()), network, c.declareGone(unseen))
+	unvisited := unseen.remote().where(func(m Member) bool { return !m.respondsElsewhere() || !c.hasArchiveOf(m) })
+	return summary, slices.Concat(steps, c.goTo(unvisited), network, c.restoreMoved(unseen))
+}
+
+// describeMissing returns the summary for members that do not respond.
+func (c cluster) describeMissing(missing members) string {
+	silence := subject(missing, "does", "do") + " not respond"
+	if c.hasNewAddresses() {
+		silence += " at the " + english.PluralWord(len(missing), "address", "addresses") + " in the member list"
+	}
+	switch local := c.members.local(); {
+	case c.members.hasQuorum() && len(c.members.in(Serving, Unreachable).voters()) <= c.members.majority():
+		return silence + ", and the cluster is one failure away from losing quorum."
+	case c.members.hasQuorum():
+		return silence + ", and the cluster has quorum."
+	case local.is(NoQuorum) && len(c.members.in(Silent)) == len(c.members)-1:
+		return fmt.Sprintf("%s has no quorum, and %s. This host may be cut off from a cluster that still works.", local.Name, silence)
+	case len(c.members.in(Silent, Unreachable).voters()) >= c.members.majority():
+		return silence + ", so it is unknown whether the cluster has quorum."
+	}
+	return "The cluster has no quorum, and " + silence + "."
 }
 
 func (c cluster) fixCertificates() (string, []Step) {
@@ -257,7 +260,7 @@ func (c cluster) fixNetwork() (string, []Step) {
 	}
 	return fmt.Sprintf("%s running without quorum, although enough members are running. A restore will not help.",
 			subject(c.members.in(NoQuorum), "is", "are")),
-		append(steps, Step{Text: c.checkNetwork()})
+		slices.Concat(steps, []Step{{Text: c.checkNetwork()}}, c.offerArchive())
 }
 
 // checkNetwork returns the advice for members that cannot reach each other.

@@ -78,6 +78,7 @@ func (f *Facts) explore(ctx context.Context, o Options, examined func() *Host) {
 	// The WAL may list more members than the database, and a response may show that the user means this host's cluster.
 	peerURLs, clientURLs = f.addresses()
 	f.addResponses(o.Credentials.Explore(ctx, f.unasked(peerURLs), f.unasked(clientURLs)))
+	f.addMoved(ctx, o)
 	if c := f.cluster(); len(c.occupiedURLs) > 0 || c.isDetached() || c.mayBeDetached() {
 		f.confirmUse(ctx, o)
 	}
@@ -140,7 +141,11 @@ func (f *Facts) addRevisions(ctx context.Context, o Options) {
 		list = list.in(Separate)
 	}
 	for _, m := range list {
-		if r := f.responseAt(m.PeerURLs); r.Err == nil && !m.responds() && !m.needsLogin {
+		r := f.responseAt(append(slices.Clone(m.PeerURLs), m.movedTo))
+		if m.Local && m.running && r.Err != nil {
+			r = f.ownResponse()
+		}
+		if r.Err == nil && r.PeerURL != "" && !m.responds() && !m.needsLogin {
 			waiting = append(waiting, r)
 		}
 	}

@@ -81,6 +81,7 @@ type Member struct {
 	unlisted     bool           // only this host's settings or files say that it belongs to the cluster
 	running      bool           // an etcd responds in its place
 	answersPeers bool           // it responds at the peer URL in the member list
+	movedTo      string         // the peer URL in this host's settings at which it responds instead
 	needsLogin   bool           // it has denied an anonymous request
 	ownSize      int            // the number of members of its own cluster, if it is Separate
 	response     probe.Response // from its client URL; the zero value if it has not identified itself there

@@ -50,6 +50,8 @@ type Host struct {
 	ClientURLs []string
 	DataDir    string
 	WALDir     string // empty if the WAL is in the data directory
+	// ListenURLs are the peer URLs on which etcd listens. PeerURLs may be outdated, because etcd ignores them once it has data.
+	ListenURLs []string
 	// Owner is the user and group that etcd runs as, in the form UID:GID. It is empty if they are unknown.
 	Owner    string
 	Commands node.Commands

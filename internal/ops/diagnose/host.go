@@ -52,6 +52,7 @@ func examineHost(ctx context.Context, o Options) (Host, func() *Host) {
 		Name:           m.Name,
 		PeerURLs:       m.AdvertisedPeerURLs(),
 		ClientURLs:     m.ClientURLs,
+		ListenURLs:     m.ListenPeerURLs(),
 		DataDir:        m.DataDir,
 		WALDir:         m.WALDir,
 		Commands:       m.Commands(),

@@ -62,8 +62,9 @@ func (c *cluster) addHost() {
 			m.Revision = h.Data.Holds.Revision
 		}
 		answersPeers := own.Err == nil && viewOf(own).agrees(c.view)
-		if m.is(Hung) && c.hasMoved() && answersPeers { // it serves clients once it has a leader
+		if m.is(Hung) && answersPeers && (c.hasMoved() || !c.members.hasQuorum()) { // it serves clients once it has a leader
 			m.State = NoQuorum
+			m.Revision = own.Revision
 			m.running = true
 		}
 	case errors.Is(h.Data.Err, errStalled): // only the files could show that this host's member has been removed

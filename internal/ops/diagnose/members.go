@@ -71,6 +71,7 @@ func (f Facts) cluster() cluster {
 	}
 	c.addHost()
 	c.addOutsiders()
+	c.markMoved()
 	if i := slices.IndexFunc(c.members, func(m Member) bool { return m.Local }); i >= 0 && c.isDetached() {
 		c.members[i].Detail = cmp.Or(c.members[i].Detail, "it does not run on the files in its data directory")
 	}

@@ -1,7 +1,9 @@
 package diagnose
 
 import (
+	"context"
 	"errors"
+	"fmt"
 	"io"
 	"strings"
 	"syscall"
@@ -189,7 +191,7 @@ func TestRecovery(t *testing.T) {
 			wiped(f)
 			f.Host.Configured = configured(1, 2)
 			f.Lost = []string{"m2"}
-		}, Unknown, "No member list was found|not shown here", "No member has a usable database"},
+		}, Unknown, "No member list was found|not shown here", "No usable database was found"},
 		"a different host that has been restored": {
 			func(f *Facts) { wiped(f); f.waiting(3, 8, 1e9); f.Lost = []string{"m1", "m2"} }, Split, "--plan|host of m3", "replay",
 		},
@@ -215,8 +217,75 @@ func TestRecovery(t *testing.T) {
 	})
 }
 
+// move makes members respond only at a new peer URL, which this host's settings have.
+func (f *Facts) move(ids ...int) {
+	f.Host.Configured = configured(1, 2, 3)
+	for _, id := range ids {
+		url := fmt.Sprintf("https://new%d:2380", id)
+		f.Host.Configured[id-1].PeerURLs = []string{url}
+		f.Responses[url] = probe.Response{Sighting: probe.Sighting{Cluster: 7, List: three(), PeerURL: url, Revision: int64(100 + id)}}
+		if id == 1 {
+			f.Host.PeerURLs = []string{url}
+			f.Host.Data = Data{Locked: true, HasDB: true, HasWAL: true, Cluster: 7}
+		}
+	}
+}
+
+func TestNewAddresses(t *testing.T) {
+	declared := func(f *Facts) { f.move(1, 2, 3); f.Lost = []string{"m2", "m3"} }
+	archived := func(f *Facts) {
+		declared(f)
+		f.Archives = []string{"etcd-files-2-member.tar.gz", "etcd-files-3-member.tar.gz"}
+	}
+	const members = "MEMBERS:-m1=https://new1:2380,m2=https://new2:2380,m3=https://new3:2380"
+	expectDiagnoses(t, map[string]outage{
+		"on every host": {
+			func(f *Facts) { f.move(1, 2, 3) }, MembersDown, "Archive them|m2 (https://new2:2380)|--lost m2,m3", "gone for good",
+		},
+		"on the other hosts":             {func(f *Facts) { f.move(2, 3) }, MembersDown, "Archive them|--lost m2,m3", "gone for good"},
+		"on the last host":               {func(f *Facts) { archived(f); f.Lost = nil }, MembersDown, "--lost m2,m3", "Run this on the host"},
+		"declared lost without archives": {declared, QuorumLost, "host of m2|host of m3", "etcd-drill restore|gone for good"},
+		"declared lost with archives":    {archived, QuorumLost, "Stop etcd on the other hosts|" + members, "new addresses too"},
+		"stopped at their new addresses": {func(f *Facts) {
+			archived(f)
+			delete(f.Responses, "https://new2:2380")
+			delete(f.Responses, "https://new3:2380")
+		}, QuorumLost, members, "new addresses too"},
+		"that this host's settings lack": {
+			func(f *Facts) { f.move(1); f.Lost = []string{"m2", "m3"} }, QuorumLost, "new addresses too|archive the files", "",
+		},
+	})
+	f := newFacts()
+	f.move(1, 2, 3)
+	for i, m := range Decide(*f).Members {
+		if want := int64(101 + i); m.Revision != want {
+			t.Errorf("got %+v, want revision %d", m, want)
+		}
+	}
+}
+
+// diagnose on a different host may ask for this host's archive whenever there is no quorum.
+func TestArchiveIsOfferedWithoutQuorum(t *testing.T) {
+	const archive = "etcd-files-1-member.tar.gz"
+	expectDiagnoses(t, map[string]outage{
+		"stopped":     {func(*Facts) {}, MembersDown, archive, "Archive them"},
+		"hung":        {func(f *Facts) { f.Host.Data.Locked = true }, MembersDown, archive, "Archive them"},
+		"alone":       {func(f *Facts) { f.run(false, nil, 1) }, MembersDown, archive, "Archive them"},
+		"cut off":     {cutOff, MembersDown, archive, "Archive them"},
+		"partitioned": {func(f *Facts) { f.run(false, nil, 1, 2, 3) }, Partition, archive, "Archive them"},
+		"with quorum": {func(f *Facts) { f.run(true, nil, 2, 3) }, Degraded, "", archive},
+	})
+}
+
 func TestClaimsOnlyWhatWasSeen(t *testing.T) {
 	expectDiagnoses(t, map[string]outage{
+		"a silent majority": {func(f *Facts) {
+			f.fail(2, context.DeadlineExceeded)
+			f.fail(3, context.DeadlineExceeded)
+		}, MembersDown, "unknown whether the cluster has quorum", "has no quorum"},
+		"intact files that are declared lost": {
+			func(f *Facts) { f.run(true, nil, 2, 3); f.Lost = []string{"m1"} }, MemberLost, "m1 is declared lost", "has lost its data",
+		},
 		"a proxy that closes connections": {func(f *Facts) {
 			f.run(true, nil, 1, 2)
 			f.Responses[entry(3).PeerURLs[0]] = probe.Response{Err: io.EOF}

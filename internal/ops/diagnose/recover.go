@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/dustin/go-humanize/english"
+
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
@@ -21,17 +23,20 @@ func (c cluster) recoverCluster() (string, []Step) {
 	}
 	lost := c.members.listed().where(Member.isLost)
 	survivors := c.members.where(func(m Member) bool { return !m.isLost() && !m.is(NotStarted) })
-	summary := "No member has a usable database, so the cluster must be restored from a backup."
-	switch {
+	summary := "No usable database was found, so the cluster must be restored from a backup."
+	switch moved := lost.where(Member.respondsElsewhere); {
+	case len(moved) > 0:
+		summary = fmt.Sprintf("%s not respond at the %s in the member list, so the cluster must be restored from the members' files.",
+			subject(moved, "does", "do"), english.PluralWord(len(moved), "address", "addresses"))
 	case len(survivors) > 0:
-		summary = fmt.Sprintf("Quorum is lost for good without %s, so the cluster must be restored from the data of %s.",
+		summary = fmt.Sprintf("Without %s, the cluster cannot regain quorum, so it must be restored from the data of %s.",
 			series(lost.names()), series(survivors.names()))
 	case c.hasDatabase():
 		summary = "No member can start, but a database is intact, so the cluster must be restored from it."
 	case !c.needsBackup():
 		summary = "No member can start, but the WAL reaches back to the first write, so the cluster must be restored from it."
 	case c.hasRemains():
-		summary = "No member has a usable database, but a corrupt one still has keys. The cluster must be restored from what replay " +
+		summary = "No usable database was found, but a corrupt one still has keys. The cluster must be restored from what replay " +
 			"recovers, or from a backup."
 	}
 	if c.Host == nil || c.Host.DataDir == "" {
@@ -42,9 +47,10 @@ func (c cluster) recoverCluster() (string, []Step) {
 		return summary, append(c.goTo(survivors), c.declareGone(survivors.where(func(m Member) bool { return !m.running }))...)
 	}
 	var steps []Step
-	if unread := c.members.remote().in(Lost).where(func(m Member) bool { return !c.hasArchiveOf(m) }); len(unread) > 0 {
-		steps = append(steps, Step{Text: fmt.Sprintf("A member that cannot start may still have the newest writes. Unless the files of %s are "+
-			"gone, run diagnose there first, and copy the archives that it creates to this directory.", series(unread.names()))})
+	unread := c.members.remote().in(Lost).where(func(m Member) bool { return !c.hasArchiveOf(m) && !m.respondsElsewhere() })
+	if len(unread) > 0 {
+		steps = append(steps, Step{Text: fmt.Sprintf("A member that is declared lost may still have the newest writes. Unless the files of %s "+
+			"are gone, run diagnose there first, archive the files as it shows, and copy the archives to this directory.", series(unread.names()))})
 	}
 	return summary, append(steps, c.restoreSteps(c.recoveryText())...)
 }
@@ -123,6 +129,12 @@ func (c cluster) restoreSteps(text string) []Step {
 	}
 	if c.Host.Distribution != nil {
 		step.Text = strings.Replace(text, "restore this member", "save them in "+c.recovered(), 1)
+	}
+	if c.hasNewAddresses() && len(c.members) > 1 {
+		clients = append(clients, "Stop etcd on the other hosts, because restore refuses while their members may have quorum.")
+		if c.members.remote().has(func(m Member) bool { return !m.answersPeers && c.newPeerURLs(m) == nil }) {
+			step.Text += " If other hosts have new addresses too, first set MEMBERS to NAME=PEER-URL for each member, separated by commas."
+		}
 	}
 	steps := []Step{{Text: strings.Join(clients, " "), effect: effect{restores: true}}, step, {
 		Text:        "If replay stops and prints commands, run the one that recovers the most, and then the script above again.",
@@ -214,6 +226,8 @@ func (c cluster) memberFlag() string {
 		if m.Local {
 			name = cmp.Or(c.Host.Name, name)
 			m.PeerURLs = c.ownPeerURLs()
+		} else if urls := c.newPeerURLs(m); urls != nil {
+			m.PeerURLs = urls
 		}
 		for _, url := range m.PeerURLs {
 			if name != m.ID.String() {
@@ -269,6 +283,21 @@ func (c cluster) ownFiles() string {
 
 func (c cluster) ownWAL() string {
 	return cmp.Or(c.Host.WALDir, filepath.Join(c.Host.DataDir, "member", "wal"))
+}
+
+// offerArchive returns archive's step if the cluster has no quorum, because diagnose on a different host may then ask for these files. It
+// is an alternative unless a restore is likely, because an archive that has become outdated would still stand for its member.
+func (c cluster) offerArchive() []Step {
+	if c.members.hasQuorum() {
+		return nil
+	}
+	steps := c.archive()
+	if len(steps) > 0 && !c.members.local().isLost() && !c.hasNewAddresses() {
+		steps[0].Text = "If the cluster must be restored on a different host, it needs this host's files. In that case, archive them, and " +
+			"copy all files named " + archivePrefix + "* to the directory in which you run diagnose there:"
+		steps[0].Alternative = true
+	}
+	return steps
 }
 
 // archive returns the step that packs this host's files for a replay on a different host, if it has any.

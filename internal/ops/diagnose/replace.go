@@ -18,7 +18,8 @@ func (c cluster) replace() (string, []Step) {
 		states           []State
 		singular, plural string
 	}{
-		{[]State{NoData, Lost}, "has lost its data", "have lost their data"},
+		{[]State{NoData}, "has lost its data", "have lost their data"},
+		{[]State{Lost}, "is declared lost", "are declared lost"},
 		{[]State{Corrupt}, "is corrupt", "are corrupt"},
 		{[]State{Separate}, "runs as a separate cluster", "run as separate clusters"},
 		{[]State{Removed}, "is not in the member list", "are not in the member list"},
@@ -280,7 +281,7 @@ func (c cluster) finishJoin() (string, []Step) {
 // startNew advises on members that were added but have never joined.
 func (c cluster) startNew() (string, []Step) {
 	unstarted := c.members.in(NotStarted)
-	mistake := "never started"
+	mistake := "never joined"
 	if len(unstarted.where(Member.hasMisjoined)) == len(unstarted) {
 		mistake = "started as a new cluster instead of joining"
 	}

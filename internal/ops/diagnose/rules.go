@@ -207,12 +207,12 @@ func (c cluster) requireAllMembers(e effect) []Step {
 	}
 	why := Step{Text: series(unaccounted.names()) + " may have writes that are not on this host."}
 	return slices.Concat(c.archive(), []Step{why}, c.goTo(unaccounted),
-		c.declareGone(unaccounted.where(func(m Member) bool { return !m.running })))
+		c.declareGone(unaccounted.where(func(m Member) bool { return !m.running && !m.respondsElsewhere() })))
 }
 
-// unaccounted returns the members that may have data that is not on this host.
+// unaccounted returns the members that may have data that is not on this host. A member that responds is not gone, whatever --lost says.
 func (c cluster) unaccounted() members {
-	return c.members.remote().where(func(m Member) bool { return !m.isLost() && !c.hasArchiveOf(m) })
+	return c.members.remote().where(func(m Member) bool { return (!m.isLost() || m.respondsElsewhere()) && !c.hasArchiveOf(m) })
 }
 
 // requireData is rule 6.

@@ -1,6 +1,7 @@
 package diagnose
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -184,7 +185,7 @@ func (c cluster) goTo(list members) (steps []Step) {
 	for _, m := range list {
 		step := Step{
 			On:     m.Name,
-			Text:   fmt.Sprintf("Run this on the host of %s (%s):", m.Name, commas(m.PeerURLs)),
+			Text:   fmt.Sprintf("Run this on the host of %s (%s):", m.Name, cmp.Or(m.movedTo, commas(m.PeerURLs))),
 			Script: c.diagnose(c.running(), c.login(), lostFlag(c.knownLost(m))),
 		}
 		switch {

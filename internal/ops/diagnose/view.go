@@ -250,7 +250,7 @@ func (f Facts) ownResponse() probe.Response {
 	if h.isAtRest() {
 		return probe.Response{Err: probe.ErrSilent}
 	}
-	return f.responseOf(h.PeerURLs, h.ClientURLs)
+	return f.responseOf(slices.Concat(h.PeerURLs, h.ListenURLs), h.ClientURLs)
 }
 
 // responseOf returns a server's response from its client URL if there is one, and otherwise from its peer URL.

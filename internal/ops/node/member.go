@@ -80,6 +80,14 @@ func (m Member) AdvertisedPeerURLs() []string {
 	return splitURLs(m.Startup.values[flagPeerURLs])
 }
 
+// ListenPeerURLs returns the URLs at which etcd listens for its peers, or nil if its settings are unknown.
+func (m Member) ListenPeerURLs() []string {
+	if m.Startup == nil {
+		return nil
+	}
+	return splitURLs(m.Startup.values[flagListenPeer])
+}
+
 // InitialCluster returns the peer URLs in --initial-cluster by member name. They may be outdated, because etcd ignores that setting once
 // it has data.
 func (m Member) InitialCluster() map[string][]string {
