@@ -42,7 +42,7 @@ func writeReplay(w io.Writer, r replayResult) error {
 	if r.Salvaged {
 		field("Checked", "against the later records that remain in those pages")
 	} else if len(r.CheckedAgainst) == 0 {
-		field("Checked", "against nothing, because no other intact database is within these revisions")
+		field("Checked", "against no other database")
 	}
 	field("Complete", "%s", r.completeText())
 	if r.InDoubt > 0 {

@@ -226,8 +226,11 @@ func (j *job) prune() error {
 	switch {
 	case j.Policy.KeepsAll():
 		return nil
-	case isBehind || !j.origin.isHealthy:
+	case !j.origin.isHealthy:
 		j.notef("No backup was deleted, because the cluster is not healthy.")
+		return nil
+	case isBehind: // makeRoom may have deleted some before
+		j.notef("No backup was deleted after this one was saved, because it is behind the cluster.")
 		return nil
 	}
 	pruning, err := j.dir.Prune(j.origin.source, j.Policy)

@@ -162,7 +162,7 @@ func (op *operation) checkNotJoined(ctx context.Context) error {
 // --initial-cluster-state=existing, as kubeadm's last node does. It gets its data from the leader, and a restore would make it forget Raft
 // entries that it has acknowledged.
 func (op *operation) keepJoined(ctx context.Context, j job, backupFile string) error {
-	op.linef("%s has already joined the restored cluster and gets its data from the leader. Its data was not changed.", j.Meta[metaName])
+	op.linef("%s has already joined the restored cluster. Its data was not changed.", j.Meta[metaName])
 	if op.service() == nil || op.DryRun {
 		return nil
 	}

@@ -210,7 +210,7 @@ func (op *operation) verify(ctx context.Context, j job, backupFile string, clust
 		op.linef("The restore is complete on this node, but the verification did not pass.")
 	}
 	if len(notJoined) > 0 {
-		op.linef("The cluster has quorum. These members have not joined it yet and were not verified: %s.", list(notJoined))
+		op.linef("The cluster has quorum. These members did not respond as part of it, and were not verified: %s.", list(notJoined))
 	}
 	if len(notReached) > 0 {
 		op.linef("These members are running, but could not be read from this host and were not verified: %s.", list(notReached))
