@@ -14,7 +14,8 @@ func TestRestoreExample(t *testing.T) {
 	c.etcdctl("etcd-0", "snapshot", "save", backup)
 	c.etcdctl("etcd-0", "put", "key", "after the backup")
 
-	if output, err := c.run(example+"/restore.sh", backup, "--yes"); err == nil || !strings.Contains(output, restore.ErrHasQuorum.Error()) {
+	refusal := restore.ErrQuorumUnknown.Error() // the pod that creates the plan has no client certificate
+	if output, err := c.run(example+"/restore.sh", backup, "--yes"); err == nil || !strings.Contains(output, refusal) {
 		t.Fatalf("without --force, the script did not refuse to restore a healthy cluster:\n%s", output)
 	}
 	c.expectValue("after the backup", pods()...)

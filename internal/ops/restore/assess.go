@@ -133,8 +133,8 @@ func (s situation) checkQuorum() error {
 		return nil
 	case !hasQuorum(members):
 		return fmt.Errorf("%w (cluster %s: %s).\nEnough members are running for quorum, but they could not be read at a client URL. "+
-			"Either they have had no leader since they started, or this host cannot reach their client URLs.\n%s\n"+
-			"To restore the backup and lose all later writes, stop these members and run the command again, or add --force",
+			"Either they have had no leader since they started, or this host lacks a route or a certificate (--cacert, --cert, --key).\n"+
+			"%s\nTo restore the backup and lose all later writes, stop these members and run the command again, or add --force",
 			ErrQuorumUnknown, members[0].Cluster, namesOf(members),
 			s.withPlanAdvice(members, "To find out, and to keep their writes, run `etcd-drill diagnose` on their hosts."))
 	case len(members[0].List) == 1 && len(s.members) == 1: // there is no member to replace, and no other node
