@@ -86,7 +86,8 @@ func (r *runbookRunner) warnings(ctx context.Context, outcome runbookOutcome) ([
 }
 
 // recordMembers adds etcd's fatal log lines to the statuses, and records them. A line in the runbook's log is attributed to the member
-// whose address it mentions. A line without an address is attributed to every member that does not respond.
+// whose address it mentions. A line without an address is attributed to every member that does not respond or is empty, and to all members
+// if the runbook has failed.
 func (r *runbookRunner) recordMembers(statuses []verify.MemberStatus) {
 	d := r.drill
 	oldIDs := r.recovery.Source.MemberIDs()
@@ -94,6 +95,10 @@ func (r *runbookRunner) recordMembers(statuses []verify.MemberStatus) {
 		oldIDs = slices.Concat(oldIDs, collect.MemberIDs(cluster))
 	}
 	runbookLines := exitcause.FatalLines(d.folder.RunbookLog())
+	hasFailed := r.result.ExitCode != 0
+	if hasFailed {
+		runbookLines = append(runbookLines, exitcause.LastCommandError(d.folder.RunbookLog())...)
+	}
 	for i, m := range r.handover.Members {
 		status := &statuses[i]
 		status.PlannedPeerURL = m.PeerURL
@@ -102,10 +107,11 @@ func (r *runbookRunner) recordMembers(statuses []verify.MemberStatus) {
 		for _, log := range append(logs, filepath.Join(d.run.WorkDir(), m.Name+".log")) {
 			status.Log = append(status.Log, exitcause.FatalLines(log)...)
 		}
+		isEmpty := status.Revision <= 1+int64(len(statuses)) // the first write can be applied once for each member
 		for _, line := range runbookLines {
 			mentioned := slices.IndexFunc(r.handover.Members, func(m userscript.Member) bool { return mentionsAddress(line, m) })
 			mentionsNoMember := mentioned < 0
-			if mentioned == i || (mentionsNoMember && status.Fault != "") {
+			if mentioned == i || mentionsNoMember && (hasFailed || isEmpty || status.Fault != "") {
 				status.Log = append(status.Log, line)
 			}
 		}

@@ -102,7 +102,7 @@ var _ = Describe("gameday", Label("cli", "etcd"), func() {
 		Expect(r.Inferred.ComparedWith).To(HavePrefix("the database of m"))
 		Expect(r.PlayerCommands).To(ContainElement(MatchRegexp(`etcdutl snapshot restore mine.db .* our-own-token`)))
 		Expect(r.Labels).To(HaveKeyWithValue("participants", "Ana, Zoë"))
-		Expect(string(game.Out.Contents())).NotTo(MatchRegexp(`(?s)How much is lost\? +none.*more than the restored backup`))
+		Expect(string(game.Out.Contents())).NotTo(MatchRegexp(`(?s)How much is lost\? +none.*newer than the restored backup`))
 	})
 })
 

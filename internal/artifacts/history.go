@@ -71,7 +71,7 @@ func WriteHistory(dir, file string) (report.History, error) {
 	return history, writeHistoryPage(history, cmp.Or(file, HistoryPage(dir)))
 }
 
-// WriteScenarioHistory writes HistoryPage(dir), starting with the result of the scenarios that have just run. See report.History.EndingWith.
+// WriteScenarioHistory writes HistoryPage(dir), starting with the result of the scenarios that have just run.
 func WriteScenarioHistory(dir string, summary report.Summary, planned int) error {
 	history, err := History(dir)
 	if err != nil {

@@ -26,7 +26,7 @@ func TestUnreliableTimesAreNotGreen(t *testing.T) {
 		b := growing(t, 8*time.Second, 20*time.Second, 16<<20)
 		b.Machine = machine
 		got := rendered(t, b)
-		for _, green := range []string{"\x1b[32m", `<header class="passed">`, "<article class=\"passed\">\n<h2>How long?", `<body class="bench">`} {
+		for _, green := range []string{"\x1b[32m", `<header class="passed">`, "\"passed\">\n<h2>How long?", `<body class="bench">`} {
 			if strings.Contains(got, green) != wantGreen {
 				t.Errorf("%+v: has %q: %t, want %t", machine, green, !wantGreen, wantGreen)
 			}

@@ -1,7 +1,7 @@
 package report
 
 import (
-	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -63,12 +63,28 @@ func (r Report) avoidableLosses() []AvoidableLoss {
 	return r.Debrief.Avoidable
 }
 
-// avoidableLossLines says where the lost writes still were when the recovery began.
+// hazards returns the verdict's hazards, without those about an external recovery that the answers already cover.
+func (r Report) hazards() []verify.Finding {
+	if r.Runbook == nil {
+		return r.Verdict.Hazards
+	}
+	explainsLoss := len(r.avoidableLosses()) > 0 || r.uncountedLoss() != ""
+	return slices.DeleteFunc(slices.Clone(r.Verdict.Hazards), func(f verify.Finding) bool {
+		problem, _, _ := strings.Cut(f.Text, ". ")
+		isNewerBackup := r.Runbook.Better != nil && strings.HasPrefix(f.Text, r.Runbook.Better.Name)
+		return isNewerBackup && explainsLoss || f.Text == verify.MovedToEtcdutl && r.answerContains(problem)
+	})
+}
+
+// avoidableLossLines says where the lost writes still were when the recovery began. It has no counts, which would read as further losses.
 func (r Report) avoidableLossLines() []string {
 	places := mapSlice(r.avoidableLosses(), func(loss AvoidableLoss) string {
-		amount := "all lost writes"
-		if loss.Writes < r.Verdict.Loss.Writes {
-			amount = fmt.Sprintf("at least %d of the lost writes", loss.Writes)
+		amount := "some of these writes"
+		switch lost := r.Verdict.Loss.Writes; {
+		case loss.Writes >= lost:
+			amount = "all of these writes"
+		case 2*loss.Writes > lost:
+			amount = "most of these writes"
 		}
 		switch loss.Method {
 		case ByRestart:

@@ -10,7 +10,7 @@ import (
 
 func TestDebrief(t *testing.T) {
 	r := Report{
-		Runbook: &verify.ExternalRecovery{Program: "restore.sh"},
+		Runbook: &verify.ExternalRecovery{Program: "restore.sh", Better: &verify.BetterSource{Name: "a replay", Revisions: 29}},
 		RTO:     RTO{SignalAt: time.Unix(1, 0), Complete: true, Total: 2 * time.Second},
 		Verdict: verify.Verdict{Outcome: verify.Intact, Loss: verify.Loss{Writes: 30}, Compared: verify.Compared{Members: 3}},
 		Debrief: &Debrief{
@@ -19,9 +19,13 @@ func TestDebrief(t *testing.T) {
 			Avoidable:    []AvoidableLoss{{Method: ByReplay, Writes: 30}, {Method: BySnapshot, Member: "m2", Writes: 28}},
 		},
 	}
+	r.Verdict.Hazards = []verify.Finding{{Text: "a replay has 29 revisions more than the restored backup"}}
 	text := strings.Join(r.detailLines(0), "\n")
+	if strings.Contains(text, "28") || strings.Contains(text, "29") {
+		t.Errorf("the loss of 30 writes has further numbers:\n%s", text)
+	}
 	for _, want := range []string{
-		"every member back after 41", "runbook ended after 45", "WALs still had all lost writes", "m2 still had at least 28 of the",
+		"every member back after 41", "runbook ended after 45", "WALs still had all of these", "m2 still had most of these",
 		"etcd-drill replay", "snapshot save",
 	} {
 		if !strings.Contains(text, want) {

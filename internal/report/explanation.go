@@ -37,13 +37,23 @@ func (r Report) uncountedLoss() string {
 	return ""
 }
 
-// splitFindings separates the findings that follow from the explanation from the others.
+// recoveredNothing reports whether the cluster has none of the old data, so that its first write has ended no recovery.
+func (r Report) recoveredNothing() bool { return verify.RecoveredNothing(r.explanation()) }
+
+// answerContains reports whether the answer to "Would it come back?" already has the text.
+func (r Report) answerContains(text string) bool {
+	return text != "" && strings.Contains(r.recoveryAnswer().Text, oneLine(text))
+}
+
+// splitFindings separates the findings that follow from the explanation from the others. It omits the problems of an external recovery that
+// the explanation repeats.
 func (r Report) splitFindings() (others, consequences []verify.Finding) {
 	e := r.explanation()
 	for _, f := range r.Verdict.Findings {
-		if e.Explains(f) {
+		switch {
+		case e.Explains(f):
 			consequences = append(consequences, f)
-		} else {
+		case e == nil || f.Kind != verify.BadRunbook || !strings.Contains(e.Text, f.Text):
 			others = append(others, f)
 		}
 	}
@@ -85,3 +95,6 @@ func (v view) FindingTables() (tables []findingTable) {
 	}
 	return tables
 }
+
+// RecoveredNothing reports whether the page must omit the recovery time, and the lost writes, which are only a part of the loss.
+func (v view) RecoveredNothing() bool { return v.recoveredNothing() }

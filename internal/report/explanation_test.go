@@ -51,8 +51,8 @@ func TestExplainedAnswers(t *testing.T) {
 		if _, unknown := r.measure(TargetMaxLost); unknown != c.loss {
 			t.Errorf("%s: got %q as the reason why --max-lost is not measured, want %q", c.condition, unknown, c.loss)
 		}
-		if a := r.timeAnswer(); a.Class == Passed || a.Short == "UNKNOWN" {
-			t.Errorf("%s: got time %+v, want a time that is not green", c.condition, a)
+		if a := r.timeAnswer(); a.Class == Passed || (a.Short == "UNKNOWN") != (c.wantLossShort == "ALL") {
+			t.Errorf("%s: got time %+v, want a time that is not green, unless all data is lost", c.condition, a)
 		}
 	}
 }
@@ -97,5 +97,34 @@ func TestRestorePointIsShownOnlyIfABackupWasRestored(t *testing.T) {
 		if got := c.report.inferredBackupText(); strings.Contains(got, "400") != c.want {
 			t.Errorf("%s: got %q, want the restore point: %t", name, got, c.want)
 		}
+	}
+}
+
+func TestAnEmptyClusterHasNoRecoveryTime(t *testing.T) {
+	r := explainedFailure(verify.ConditionEmpty, "all data")
+	r.RTO.Total = 7700 * time.Millisecond
+	r.RTO.Parts = []Part{{Name: "restore", Duration: r.RTO.Total}}
+	r = r.Hold(Goals{RTO: new(time.Minute)})
+	var out strings.Builder
+	if err := errors.Join(WriteText(&out, r, Style{}), WriteHTML(&out, Page{Report: r})); err != nil {
+		t.Fatal(err)
+	}
+	hasFigures := strings.Contains(out.String(), "7.7s") || strings.Contains(out.String(), "Lost writes")
+	if hasFigures || r.Past().Recovery != 0 || r.Result() != Failed {
+		t.Errorf("got %s with %s in the history, want a failure without figures in:\n%s", r.Result(), r.Past().Recovery, &out)
+	}
+}
+
+func TestARunbooksErrorIsShownOnce(t *testing.T) {
+	const logged = "Error: open b.db: no such file or directory"
+	run := &verify.ExternalRecovery{Program: "restore.sh", ExitCode: 1}
+	run.Note([]verify.MemberStatus{{Name: "m1", Fault: "connection refused", Log: []string{"runbook.log: " + logged}}})
+	r := explainedFailure(verify.ConditionMemberDown, "")
+	r.Runbook = run
+	r.Verdict.Findings = run.Causes()
+	r.Verdict.Explanation.Text = r.Verdict.Findings[0].Text + "; no response from m1"
+	text := strings.Join(r.detailLines(0), "\n")
+	if strings.Count(text, logged) != 1 || strings.Count(text, "no response") != 1 || strings.Contains(text, "HashKV") {
+		t.Errorf("want each problem once, and no empty column, in:\n%s", text)
 	}
 }

@@ -83,7 +83,7 @@ func (r Report) Past() RunSummary {
 		UsageError:           r.UsageError,
 		JobFailed:            r.isFailedJob(),
 	}
-	if r.RTO.Complete {
+	if r.RTO.Complete && !r.recoveredNothing() {
 		entry.Recovery = r.RTO.Total
 	}
 	b := r.Backup

@@ -35,17 +35,17 @@ func (r Report) memberTable() (rows [][]string) {
 			formatOr(m.Applied, formatValue, ""),
 			formatOr(m.Hash, formatValue, ""),
 			m.Version,
-			oneLine(strings.Join(memberNotes(m), "; ")),
+			oneLine(strings.Join(r.memberNotes(m), "; ")),
 		})
 	}
 	if len(rows) > 0 {
 		rows = append([][]string{{"member", "cluster ID", "member ID", "leader", "revision", "Raft index", "HashKV", "etcd", ""}}, rows...)
 	}
-	return rows
+	return withoutEmptyColumns(rows)
 }
 
-// memberNotes describes anything unusual about a member, including the last fatal or panic lines in its log.
-func memberNotes(m verify.MemberStatus) (notes []string) {
+// memberNotes describes anything unusual about a member, including the errors in its log that the first answer does not quote.
+func (r Report) memberNotes(m verify.MemberStatus) (notes []string) {
 	if m.Fault != "" {
 		notes = append(notes, m.Fault)
 	}
@@ -59,7 +59,9 @@ func memberNotes(m verify.MemberStatus) (notes []string) {
 		notes = append(notes, "alarm "+alarm)
 	}
 	for _, line := range m.Log {
-		notes = append(notes, "log: "+line)
+		if _, text, _ := strings.Cut(line, ": "); !r.answerContains(text) {
+			notes = append(notes, "log: "+line)
+		}
 	}
 	return notes
 }

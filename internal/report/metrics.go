@@ -84,7 +84,7 @@ func gaugeValue(b bool) float64 {
 func (s Summary) slowestRecoveryParts() map[string]time.Duration {
 	var slowest RTO
 	for _, r := range s.Drills {
-		if r.RTO.Complete && r.RTO.Total >= slowest.Total {
+		if r.RTO.Complete && !r.recoveredNothing() && r.RTO.Total >= slowest.Total {
 			slowest = r.RTO
 		}
 	}

@@ -45,8 +45,7 @@ func (r ExternalRecovery) causeTable() []cause {
 		return cause{subjects: subjects, format: format, remedy: remedy, kind: NoEvidence, outcome: Inconclusive}
 	}
 	return []cause{
-		failure(BadRunbook, onlyIf(r.ExitCode != 0, r.Program), fmt.Sprintf("%%s exited with code %d", r.ExitCode),
-			"Check runbook.log in the run directory for the cause."),
+		failure(BadRunbook, onlyIf(r.ExitCode != 0, r.describeExit()), "%s", r.exitRemedy()),
 		failure(BadRunbook, r.StillOld, "members that are still running with the old cluster's data: %s", stopOld),
 		failure(Split, r.Elsewhere, "members with a different cluster ID than the other members: %s", restore),
 		failure(Split, slices.Concat(r.Alone, r.Apart), "members that formed a separate cluster: %s", restore),
@@ -128,8 +127,7 @@ func (j *judge) checkBetterSource() {
 	if j.ev.Runbook == nil || j.ev.Runbook.Better == nil || j.loss.Writes == 0 {
 		return
 	}
-	better := j.ev.Runbook.Better
-	j.findings.hazard("%s has %s more than the restored backup", better.Name, plural(better.Revisions, "revision"))
+	j.findings.hazard("%s is newer than the restored backup", j.ev.Runbook.Better.Name)
 }
 
 // checkRunbook records the problems of an external recovery as findings.

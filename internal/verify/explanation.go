@@ -48,6 +48,17 @@ func (e *Explanation) Explains(f Finding) bool {
 	return e != nil && slices.Contains(e.Consequences, f.Kind)
 }
 
+// RecoveredNothing reports whether an explanation shows that the cluster has none of the old data. e may be nil.
+func RecoveredNothing(e *Explanation) bool {
+	return e.Is(ConditionEmpty) || e.Is(ConditionOtherBackup) && slices.Contains([]string{noOldData, noBackupData}, e.Loss)
+}
+
+// The losses of a cluster that has only unrelated data.
+const (
+	noOldData    = "none of the old cluster's data was restored"
+	noBackupData = "none of the backup's data was restored"
+)
+
 // explained returns the verdict with the explanation that takes precedence. The comparison of the data, or a history of a scenario, may
 // already have left one.
 func (v Verdict) explained(ev Evidence) Verdict {
@@ -59,7 +70,7 @@ func (v Verdict) explained(ev Evidence) Verdict {
 	v.Explanation = cmp.Or(
 		run.explainOldData(), run.explainSeparate(ev.Identity.OldCluster, v), v.Explanation, v.explainKnownCrash(), run.explainDown(),
 		v.explainMemberLists(ev.Incidents), v.explainLostWrites(ev.Runbook != nil), v.explainReusedID(), explainNotServing(ev.Incidents),
-	)
+	).afterExit(run)
 	return v
 }
 

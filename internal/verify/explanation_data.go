@@ -142,10 +142,10 @@ func (j *judge) explainOtherBackup(v Verdict) *Explanation {
 			j.startedAt(), j.ref.revision)
 	case foreign:
 		e.Text, e.Next = o.describeForeign()
-		e.Loss = "none of the old cluster's data was restored"
+		e.Loss = noOldData
 	case j.compared.Members > 0 && j.compared.Keys > 0 && j.missingKeys == j.compared.Keys*int64(j.compared.Members):
 		e.Text = fmt.Sprintf("the cluster has different data: it has none of the %s in %s", plural(j.compared.Keys, "key"), j.ref.name())
-		e.Loss = "none of the backup's data was restored"
+		e.Loss = noBackupData
 	case outdated && o != nil:
 		e.Text = fmt.Sprintf("the cluster has an older backup: its data ends at revision %d, but the old cluster had reached revision %d "+
 			"before the last backup was started", o.Revision, o.MinRevision)

@@ -108,21 +108,26 @@ func (r ExternalRecovery) areAllEmpty(v Verdict) bool {
 // bootstrapExistingClusterNoWAL).
 const joinsWithoutData = "cannot fetch cluster info from peer urls"
 
-// describeLog describes the errors of a member that is down, and returns the next step. A tool's error may be the reason for etcd's.
-func (m MemberStatus) describeLog() (text, next string) {
-	text = fmt.Sprintf("the error for %s is in %s", m.Name, m.Log[0])
-	next = "Fix the cause of this error, and repeat the recovery."
-	if strings.HasPrefix(m.Log[0], "runbook.log: ") { // all members and tools share that file
-		text = "there is an error in " + m.Log[0]
+// describeLogs describes the errors that precede the exit of the members that are down, and returns the next step. The runbook's error
+// comes first, because it may be the reason for etcd's.
+func (r ExternalRecovery) describeLogs(down []MemberStatus) (texts []string, next string) {
+	var remedy string
+	for _, m := range down {
+		if len(m.Log) == 0 || strings.HasPrefix(m.Log[0], runbookLog) {
+			continue
+		}
+		file, line, _ := strings.Cut(m.Log[0], ": ")
+		texts = []string{fmt.Sprintf("%s logged %s in %s", m.Name, quoteLine(line), file)}
+		if strings.Contains(line, joinsWithoutData) {
+			texts = []string{m.Name + " started on a data directory without data, and found no cluster to join"}
+		}
+		remedy = cmp.Or(remedyFor(line), "Fix the cause of this error, and repeat the recovery.")
+		break
 	}
-	if strings.Contains(m.Log[0], joinsWithoutData) {
-		text = m.Name + " started on a data directory without data, and found no cluster to join"
-		next = checkDataDir
+	if r.describeExit() == "" {
+		return texts, remedy
 	}
-	if i := slices.IndexFunc(m.Log, func(line string) bool { return strings.Contains(line, ": Error: ") }); i > 0 {
-		text += "; there is also an error in " + m.Log[i]
-	}
-	return text, next
+	return slices.Insert(texts, 0, r.describeExit()), cmp.Or(r.knownRemedy(), remedy, r.exitRemedy())
 }
 
 // explainDown explains members that do not respond after an external recovery, with the error that etcd or the runbook has logged.
@@ -137,20 +142,15 @@ func (r ExternalRecovery) explainDown() *Explanation {
 		Consequences: []Kind{Dead, NoEvidence},
 	}
 	down := slices.DeleteFunc(slices.Clone(r.Members), func(m MemberStatus) bool { return !slices.Contains(r.Missing, m.Name) })
-	if i := slices.IndexFunc(down, func(m MemberStatus) bool { return len(m.Log) > 0 }); i >= 0 {
-		text, next := down[i].describeLog()
-		e.Text += "; " + text
-		e.Next = next
-	} else if len(down) > 0 && down[0].Fault != "" {
+	causes, next := r.describeLogs(down)
+	if len(causes) == 0 && len(down) > 0 && down[0].Fault != "" {
 		e.Text += fmt.Sprintf(" (%s)", down[0].Fault)
 	}
 	if r.Size != nil && r.Voters() < r.Size.Voters {
 		e.Text = fmt.Sprintf("the cluster has %d of %s; %s", r.Voters(), plural(r.Size.Voters, "member"), e.Text)
 	}
-	if r.ExitCode != 0 {
-		e.Text = fmt.Sprintf("%s exited with code %d; %s", r.Program, r.ExitCode, e.Text)
-		e.Next = "Fix the command that failed. runbook.log in the run directory has its output."
-	}
+	e.Text = strings.Join(append(causes, e.Text), "; ")
+	e.Next = cmp.Or(next, e.Next)
 	return e
 }
 

@@ -112,7 +112,7 @@ func memberCases() map[string]explanationCase {
 		"member starts after a failed restore": {func(w *world) {
 			log := []string{"m2.log: fatal: discovery failed: " + joinsWithoutData, "runbook.log: Error: no such file"}
 			w.respondWith(first, MemberStatus{Name: "m2", Fault: "connection refused", Log: log})
-		}, ConditionMemberDown, "no cluster to join; there is also an error in runbook.log", false},
+		}, ConditionMemberDown, `"Error: no such file"; m2 started on a data directory without data`, false},
 		"a token for each member": {func(w *world) {
 			w.respondWith(MemberStatus{Name: "m1", Cluster: 2}, MemberStatus{Name: "m2", Cluster: 3})
 		}, ConditionSeparate, "none of them has elected", false},
@@ -149,6 +149,52 @@ func TestExplanation(t *testing.T) {
 					t.Errorf("got %s with %+v, want a failure with condition %q, %q, and a further loss: %t", v.Outcome, got, c.want, c.says, c.loses)
 				}
 			})
+		}
+	}
+}
+
+func TestALoggedErrorComesFirstAndSelectsTheNextStep(t *testing.T) {
+	down := func(line string) func(*world) {
+		return func(w *world) {
+			w.respondWith(MemberStatus{Name: "m1", Fault: "connection refused", Log: []string{line}})
+		}
+	}
+	up := func(revision int64, line string) func(*world) {
+		return func(w *world) {
+			w.startAt(revision)
+			w.ev.Runbook.Members = []MemberStatus{{Name: "m1", Log: []string{runbookLog + line}}}
+		}
+	}
+	moved := func(breakIt func(*world)) func(*world) {
+		return func(w *world) {
+			w.ev.Runbook.Warnings = []string{MovedToEtcdutl}
+			breakIt(w)
+		}
+	}
+	for _, c := range []struct {
+		exitCode    int
+		breakIt     func(*world)
+		start, next string
+	}{
+		{1, down(runbookLog + `Error: data-dir "d" not empty or could not be read`), `a.sh exited with code 1 after "Error:`, "new data"},
+		{127, down(runbookLog + "a.sh: 3: etcdutll: not found"), `a.sh exited with code 127 after "a.sh: 3: etcdutll`, "PATH"},
+		{1, down(runbookLog + "Error: something new"), `a.sh exited with code 1 after "Error: something new"`, "printed this error"},
+		{1, func(w *world) { w.ev.Runbook.Missing = []string{"m1"} }, "a.sh exited with code 1; no response", "set -x"},
+		{0, down("m1.log: flag provided but not defined: -x"), `m1 logged "flag provided`, "this etcd version"},
+		{0, up(1, "Error: open b.db: no such file or directory"), `a.sh logged "Error: open b.db`, "Correct this path"},
+		{0, up(1, "Error: unhealthy cluster"), "the cluster is empty", "restore succeeds"},
+		{1, moved(down(runbookLog + "Error: unknown flag: --data-dir")), noSuchCommand, "`etcdutl snapshot restore`"},
+		{0, moved(func(w *world) { w.startAt(1) }), noSuchCommand, "`etcdutl snapshot restore`"},
+		{1, moved(down(runbookLog + "Error: something new")), "a.sh exited", "printed this error"},
+		{2, up(7, "Error: unhealthy cluster"), "a.sh exited with code 2", "newest backup"},
+	} {
+		w := newWorld(seeded(3), ordinary)
+		w.ev.Runbook = &ExternalRecovery{Program: "a.sh", ExitCode: c.exitCode}
+		c.breakIt(w)
+		v := judged(t, w)
+		got := v.explained(w.ev).Explanation // a verdict is explained again when it is combined with others
+		if !strings.HasPrefix(got.Text, c.start) || strings.Count(got.Text, c.start) != 1 || !strings.Contains(got.Next, c.next) {
+			t.Errorf("got %q and %q, want %q first and %q", got.Text, got.Next, c.start, c.next)
 		}
 	}
 }

@@ -4,11 +4,12 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
 // MovedToEtcdutl is the advice for a script whose output satisfies CallsMovedCommand.
-const MovedToEtcdutl = "etcdctl does not have the requested snapshot command. etcd 3.6 moved `snapshot restore` and `snapshot status` " +
-	"to etcdutl, so run `etcdutl snapshot restore` or `etcdutl snapshot status` instead"
+const MovedToEtcdutl = verify.MovedToEtcdutl
 
 // snapshotHelp matches the help that `etcdctl snapshot` prints for an unknown subcommand, if its only subcommand is save. Without flags,
 // etcdctl then exits with code 0.

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 )
 
@@ -34,6 +35,21 @@ func FatalLines(path string) (fatal []string) {
 		fatal = toolErrors
 	}
 	return fatal[max(len(fatal)-maxFatalLines, 0):]
+}
+
+// commandError matches the errors of a shell and of the common file commands. Any other output of a script may contain secrets.
+var commandError = regexp.MustCompile(`^[^\s:]+: .*(: (command )?not found|: unbound variable|: parameter not set|` +
+	`: No such file or directory|: Permission denied|: File exists|: Directory not empty)$`)
+
+// LastCommandError returns the last line of a script's log, prefixed with the file's name, if that line is a common error of a shell or a
+// file command. Otherwise it returns nil.
+func LastCommandError(path string) []string {
+	log, _ := os.ReadFile(path) // an unreadable log shows no error
+	text := strings.TrimSpace(string(log))
+	if last := text[strings.LastIndexByte(text, '\n')+1:]; commandError.MatchString(last) {
+		return []string{filepath.Base(path) + ": " + last}
+	}
+	return nil
 }
 
 // fatalMessage returns the message of a line that reports a fatal error or a panic, and "" for any other line.

@@ -35,3 +35,22 @@ func TestFatalLines(t *testing.T) {
 		}
 	}
 }
+
+func TestLastCommandError(t *testing.T) {
+	for last, isError := range map[string]bool{
+		"/a/restore.sh: 20: etcdutll: not found":         true,
+		"restore.sh: line 3: BACKUP: unbound variable":   true,
+		"mv: cannot stat 'a': No such file or directory": true,
+		"+ echo password: not found":                     false,
+		"ls: a: Permission denied\nthe password is 1234": false,
+		"": false,
+	} {
+		log := filepath.Join(t.TempDir(), "runbook.log")
+		if err := os.WriteFile(log, []byte("restoring\n"+last+"\n"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if got := LastCommandError(log); slices.Equal(got, []string{"runbook.log: " + last}) != isError || !isError && got != nil {
+			t.Errorf("%q: got %q, want an error: %t", last, got, isError)
+		}
+	}
+}

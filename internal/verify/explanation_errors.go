@@ -1,0 +1,117 @@
+package verify
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// runbookLog starts the entries of MemberStatus.Log that come from the runbook's output, which all members and tools share.
+const runbookLog = "runbook.log: "
+
+// MovedToEtcdutl is the warning for a script that has run an etcdctl command which only etcdutl still has. etcdctl logs no such error.
+const MovedToEtcdutl = noSuchCommand + ". " + useEtcdutl
+
+const (
+	noSuchCommand = "etcdctl does not have the requested snapshot command"
+	useEtcdutl    = "etcd 3.6 moved `snapshot restore` and `snapshot status` to etcdutl, so run `etcdutl snapshot restore` or " +
+		"`etcdutl snapshot status` instead"
+)
+
+// remedyFor returns the next step for an error that etcd, its tools or a shell has logged, or "" if the error is not a familiar one.
+func remedyFor(line string) string {
+	for _, known := range []struct{ pattern, remedy string }{
+		{joinsWithoutData, checkDataDir},
+		{`data-dir .* not empty`, "Restore into a new data directory, or move the old one away first."},
+		{`snapshot missing hash`, "Restore a file from `etcdctl snapshot save`. To restore a copy of member/snap/db, add --skip-hash-check."},
+		{`expected sha256`, "The snapshot is corrupt or was modified. Restore an unmodified snapshot."},
+		{`unknown (flag|command)|flag provided but not defined`, "Use only the commands and flags that this etcd version has."},
+		{`--initial-cluster has|--initial-advertise-peer-urls has|couldn't find local name`,
+			"Make --name and --initial-advertise-peer-urls match the member's entry in --initial-cluster."},
+		{`address already in use`, "Stop every old member before you start the restored ones."},
+		{`: (command )?not found$`, "Correct the command's name, or add its directory to PATH."},
+		{`unbound variable|parameter not set`, "Set this variable, or correct its name. docs/runbook.md lists the DRILL_* variables."},
+		{`(?i)no such file or directory`, "Correct this path. docs/runbook.md lists the DRILL_* variables that have the test's paths."},
+		{`(?i)permission denied`, "Give the user who runs this command access to the file."},
+	} {
+		if regexp.MustCompile(known.pattern).MatchString(line) {
+			return known.remedy
+		}
+	}
+	return ""
+}
+
+// lastError returns the last error in the runbook's output, or "" if none was recorded.
+func (r ExternalRecovery) lastError() string {
+	for _, m := range r.Members {
+		for _, line := range slices.Backward(m.Log) {
+			if text, found := strings.CutPrefix(line, runbookLog); found {
+				return text
+			}
+		}
+	}
+	return ""
+}
+
+// failedOnMovedCommand reports whether the command that MovedToEtcdutl is about is the only sign of why no data was restored.
+func (r ExternalRecovery) failedOnMovedCommand() bool {
+	hasData := func(m MemberStatus) bool { return m.Revision > emptyStore+int64(len(r.Members)) }
+	hasOtherError := r.lastError() != "" && !strings.Contains(r.lastError(), "unknown flag")
+	return slices.Contains(r.Warnings, MovedToEtcdutl) && !hasOtherError && !slices.ContainsFunc(r.Members, hasData)
+}
+
+// knownRemedy returns the next step for the runbook's last error, or "" if that error is not a familiar one.
+func (r ExternalRecovery) knownRemedy() string {
+	if r.failedOnMovedCommand() {
+		return useEtcdutl + "."
+	}
+	return remedyFor(r.lastError())
+}
+
+// describeExit describes the runbook's exit code and its last error. It returns "" for exit code 0 without an error.
+func (r ExternalRecovery) describeExit() string {
+	switch logged := r.lastError(); {
+	case r.failedOnMovedCommand() && r.ExitCode == 0:
+		return noSuchCommand
+	case r.failedOnMovedCommand():
+		return fmt.Sprintf("%s, and %s exited with code %d", noSuchCommand, r.Program, r.ExitCode)
+	case r.ExitCode != 0 && logged != "":
+		return fmt.Sprintf("%s exited with code %d after %s", r.Program, r.ExitCode, quoteLine(logged))
+	case r.ExitCode != 0:
+		return fmt.Sprintf("%s exited with code %d", r.Program, r.ExitCode)
+	case logged != "":
+		return r.Program + " logged " + quoteLine(logged)
+	}
+	return ""
+}
+
+// quoteLine quotes a line from a log. It escapes nothing, so that the line can be found in the log.
+func quoteLine(line string) string { return `"` + line + `"` }
+
+// exitRemedy returns the next step for a runbook that has failed.
+func (r ExternalRecovery) exitRemedy() string {
+	if remedy := r.knownRemedy(); remedy != "" {
+		return remedy
+	}
+	if r.lastError() != "" {
+		return "Fix the command that printed this error. runbook.log in the run directory has its whole output."
+	}
+	return "Check the end of runbook.log in the run directory. If it shows no cause, make the script print each command, as with `set -x`."
+}
+
+// afterExit returns a copy of the explanation that starts with the runbook's failure. If the runbook has exited with code 0, an error in
+// its output may have been expected, so it is mentioned only if it is a familiar one and the cluster is empty. e may be nil.
+func (e *Explanation) afterExit(r ExternalRecovery) *Explanation {
+	remedy := r.knownRemedy()
+	explainsEmpty := e.Is(ConditionEmpty) && remedy != ""
+	if e == nil || r.ExitCode == 0 && !explainsEmpty || strings.Contains(e.Text, r.describeExit()) {
+		return e
+	}
+	extended := *e
+	extended.Text = r.describeExit() + "; " + e.Text
+	if explainsEmpty {
+		extended.Next = remedy
+	}
+	return &extended
+}
