@@ -74,7 +74,8 @@ func compare(b *testing.B, runtime string, run command) {
 			run()
 		}
 		slices.Reverse(runs) // so that changes in the machine's speed affect both equally
-		was, is := before[len(before)-1][total], after[len(after)-1][total]
+		was := before[len(before)-1][total]
+		is := after[len(after)-1][total]
 		wallRatios = append(wallRatios, is.wall/was.wall)
 		cpuRatios = append(cpuRatios, is.cpu/was.cpu)
 		b.Logf("baseline %.2f s, current %.2f s, ratio %.2f", was.wall, is.wall, is.wall/was.wall)
@@ -131,11 +132,13 @@ func measure(b *testing.B, runtime, program string, run command) profile {
 		costs[name] = cost{wall: costs[name].wall + to.Sub(from).Seconds(), cpu: costs[name].cpu + samples.at(to) - samples.at(from)}
 	}
 	add(total, start, end)
-	current, since := stages()[0].name, start
+	current := stages()[0].name
+	since := start
 	for _, event := range readEvents(b, dir) {
 		if i := slices.IndexFunc(stages(), func(s stage) bool { return slices.Contains(s.events, event.Name) }); i >= 0 {
 			add(current, since, event.At)
-			current, since = stages()[i].name, event.At
+			current = stages()[i].name
+			since = event.At
 		}
 	}
 	add(current, since, end)
@@ -177,7 +180,8 @@ func table(before, after []profile) string {
 	var text strings.Builder
 	fmt.Fprintf(&text, "mean seconds by stage:\n%-10s %13s %13s %13s %13s", "", "baseline wall", "current wall", "baseline CPU", "current CPU")
 	for _, s := range append(stages(), stage{name: total}) {
-		was, is := mean(before, s.name), mean(after, s.name)
+		was := mean(before, s.name)
+		is := mean(after, s.name)
 		fmt.Fprintf(&text, "\n%-10s %13.2f %13.2f %13.2f %13.2f", s.name, was.wall, is.wall, was.cpu, is.cpu)
 	}
 	return text.String()
