@@ -149,8 +149,8 @@ func (r Reader) readMember(ctx context.Context, m *harness.Member, at ReadPoint,
 		Compacted: at.Compacted,
 		DigestKey: r.DigestKey,
 		MarkerKey: r.FirstKey,
-		// A bump leaves no history, so the keys are all that a hash would cover.
-		HashOptional: at.ofBackup && at.BackupRevision > 0,
+		// A bump, or a compaction at the backup's revision, leaves no history, so the keys are all that a hash would cover.
+		HashOptional: at.ofBackup && (at.BackupRevision > 0 || at.Compacted == at.Revision),
 	}
 	if r.SourceRead != nil {
 		spec.PageStarts = r.pageStarts(ctx)

@@ -1,6 +1,7 @@
 package verify
 
 import (
+	"slices"
 	"strings"
 	"testing"
 )
@@ -58,5 +59,31 @@ func TestKnownBugExcusesNoOtherViolation(t *testing.T) {
 	}}
 	if v := judged(t, w); v.Outcome != Damaged || len(v.Findings) != 1 || v.Findings[0].Kind != StaleRead {
 		t.Errorf("got %s with %+v, want a failure because of the read", v.Outcome, v.Findings)
+	}
+}
+
+func TestRefusedHashOfACompactedBackup(t *testing.T) {
+	for name, c := range map[string]struct {
+		witness Witness
+		behind  int64 // the revisions after the compaction
+		want    Outcome
+	}{
+		"a backup":                   {BySource, 0, Intact},
+		"a build":                    {"", 0, Inconclusive},
+		"a backup with some history": {BySource, 1, Inconclusive},
+	} {
+		w := newWorld(seeded(3), ordinary)
+		w.ev.Witness = c.witness
+		w.compact(w.restorePoint() - c.behind)
+		w.members[1].NoHash = true
+		w.members[1].HashKV = 0
+		v := judged(t, w)
+		reported := slices.Concat(v.Findings, v.Hazards)
+		if v.Outcome != c.want || !slices.ContainsFunc(reported, func(f Finding) bool { return strings.Contains(f.Text, "etcd#14325") }) {
+			t.Errorf("%s: got %s with %+v, want %s and the bug's name", name, v.Outcome, reported, c.want)
+		}
+		if claim := claimNamed(t, v, CheckMembers); strings.Contains(claim.Text, "HashKV equal") {
+			t.Errorf("%s: got %+v, want no claim about the hash", name, claim)
+		}
 	}
 }

@@ -97,8 +97,7 @@ func (h *host) check(ctx context.Context, s drill.Spec, memberVersion string) (v
 		if err == nil || ctx.Err() != nil || v.report.Verdict.Outcome == verify.Damaged {
 			return v, err
 		}
-		// An old etcd cannot run every check. For example, 3.4 returns no hash for the revision at which it was compacted, so an idle cluster
-		// with automatic compaction would never have a verified backup.
+		// An old etcd cannot run every check. Its cluster would then never have a verified backup.
 		whyNotOwn = fmt.Errorf("it gave no verdict: %w", err)
 		if err := h.record.DiscardEvidence(); err != nil {
 			return v, err
