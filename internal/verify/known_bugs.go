@@ -30,7 +30,7 @@ func knownBugs() []knownBug {
 		{15220, "a progress notification overtakes events", EarlyProgress, backports{"3.4.25", "3.5.8"}},
 		{15271, "a watch goes back in time after a Raft snapshot", WentBack, backports{"3.4.25", "3.5.8"}},
 		{20221, "a watch on a future revision receives past events", BeforeStart, backports{"3.4.38", "3.5.22", "3.6.2"}},
-		{18089, "a watch misses a delete at the compaction revision", FirstDeleteMissed, backports{"3.5.16"}},
+		{18089, "a watch misses a delete at the compaction revision", FirstDeleteMissed, backports{"3.4.34", "3.5.16"}},
 		{19179, "a watch misses a delete at the compaction revision", FirstDeleteMissed, backports{"3.4.36", "3.5.18"}},
 	}
 }
