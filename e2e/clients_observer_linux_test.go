@@ -31,7 +31,7 @@ func observeFromOutside(ctx context.Context, pid int, done <-chan struct{}) *out
 	defer wg.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	client := &http.Client{Timeout: 5 * time.Second, Transport: &http.Transport{}}
+	client := &http.Client{Timeout: 5 * time.Second, Transport: &http.Transport{MaxIdleConnsPerHost: 100}}
 	defer client.CloseIdleConnections()
 	ticker := time.NewTicker(25 * time.Millisecond)
 	defer ticker.Stop()

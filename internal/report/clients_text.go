@@ -210,14 +210,14 @@ func (c *Clients) longestWithoutLeader() (longest time.Duration) {
 
 // clientNotes returns those figures of a step that stand out from a healthy cluster's, as one line.
 func (r Report) clientNotes(i int) []string {
-	const notableGap, notableLatency = 500 * time.Millisecond, 100 * time.Millisecond
+	const notable = 500 * time.Millisecond
 	var parts []string
-	if gap := r.gapOfStep(i); gap.Duration >= notableGap {
+	if gap := r.gapOfStep(i); gap.Duration >= notable {
 		parts = append(parts, "gap "+gap.text())
 	}
 	// Writes that have waited for the end of a gap are slow too, but say nothing new.
 	step := r.Scenario.Steps[i]
-	if f := step.Clients; f != nil && !step.Final && f.MedianLatency >= max(notableLatency, f.LongestGap.Duration) {
+	if f := step.Clients; f != nil && !step.Final && f.MedianLatency >= max(notable, f.LongestGap.Duration) {
 		parts = append(parts, "latency "+f.latencyText())
 	}
 	if parts == nil {
