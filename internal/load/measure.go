@@ -146,9 +146,11 @@ func (w *worker) writeStandby(ctx context.Context) {
 // followLeader asks a member whether it leads, until ctx is done. A status request commits no entry.
 func (m *Meter) followLeader(ctx context.Context, c *connection) {
 	timeout := m.load.options.RequestTimeout
+	isRecorded := false // the member has kept claiming to lead since its leadership was recorded
 	for ; ctx.Err() == nil; await.Sleep(ctx, leaderInterval) {
 		client, err := c.readyClient(ctx, timeout)
 		if err != nil {
+			isRecorded = false
 			continue
 		}
 		requestCtx, cancel := context.WithTimeout(ctx, timeout)
@@ -157,25 +159,33 @@ func (m *Meter) followLeader(ctx context.Context, c *connection) {
 		cancel()
 		if err != nil {
 			c.invalidate()
-		} else if status.GetLeader() == status.GetHeader().GetMemberId() {
-			m.recordLeader(c.target.Name(), status.GetRaftTerm())
 		}
+		leads := err == nil && status.GetLeader() == status.GetHeader().GetMemberId()
+		isRecorded = leads && m.recordLeader(c.target.Name(), status.GetRaftTerm(), isRecorded)
 	}
 }
 
-// recordLeader notes that a member claims to lead. It ignores the claim of a deposed leader, and that of a new leader that still reports
-// the previous term because it has not applied an entry of its own yet.
-func (m *Meter) recordLeader(member string, term uint64) {
+// recordLeader notes that a member claims to lead, and reports whether its leadership has been recorded. isRecorded is the result for the
+// member's previous response.
+//
+// A member reports the term of the last entry that it has applied. A new leader's term can thus be an earlier one at first, and rise
+// without another election. recordLeader ignores the claim of a deposed leader, and one for a term that already has a leader.
+func (m *Meter) recordLeader(member string, term uint64, isRecorded bool) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	now := time.Now().UTC()
 	leaders := m.measured.Leaders
 	switch last := len(leaders) - 1; {
+	case isRecorded && member == leaders[last].Member:
+		leaders[last].Term = term
+		leaders[last].To = now
 	case last < 0 || term > leaders[last].Term:
 		m.measured.Leaders = append(leaders, ledger.Leadership{Member: member, Term: term, Period: ledger.Period{From: now, To: now}})
+		return true
 	case term == leaders[last].Term && member == leaders[last].Member:
 		leaders[last].To = now
 	}
+	return isRecorded
 }
 
 // awaitLeader waits briefly until the leader of the latest term in which a write was acknowledged is known.

@@ -1,6 +1,7 @@
 package load
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -49,17 +50,18 @@ func TestMeterWritesWhileTheWorkersAreStuck(t *testing.T) {
 
 func TestMeterIgnoresOutdatedClaimsToLead(t *testing.T) {
 	var m Meter
-	m.recordLeader("m1", 2)
-	m.recordLeader("m2", 2) // elected, but has not applied an entry of its term
-	m.recordLeader("m2", 3)
-	m.recordLeader("m1", 2) // isolated
-	m.recordLeader("m2", 3)
-	m.recordLeader("m2", 5)
+	m.recordLeader("m1", 2, false)
+	m.recordLeader("m2", 2, false) // elected, but has not applied an entry of its term
+	m.recordLeader("m2", 3, false)
+	m.recordLeader("m1", 2, true) // isolated
+	m.recordLeader("m2", 3, true)
+	m.recordLeader("m2", 4, false) // elected again in term 5, and has applied an entry of a leader that was missed
+	m.recordLeader("m2", 5, true)
 	var got []string
 	for _, leader := range m.measured.Leaders {
-		got = append(got, leader.Member)
+		got = append(got, fmt.Sprint(leader.Member, "@", leader.Term))
 	}
-	if want := []string{"m1", "m2", "m2"}; !slices.Equal(got, want) {
+	if want := []string{"m1@2", "m2@3", "m2@5"}; !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }
