@@ -50,7 +50,8 @@ func (e *engine) expect(ctx context.Context, step scenario.Step) (err error) {
 	return nil
 }
 
-// putBytes is the least size of the value in an expectation's put. It exceeds request.LastFillerBytes, so that the put does not fit into a filled quota.
+// putBytes is the least size of the value in an expectation's put. It exceeds request.LastFillerBytes, so that the put does not fit
+// into a filled quota.
 const putBytes = 4 << 10
 
 // putResults are the members that have acknowledged a put, and those at which an alarm has rejected it.

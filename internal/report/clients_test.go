@@ -181,7 +181,9 @@ func TestClientLinesClaimOnlyWhatWasSeen(t *testing.T) {
 		"no leader": {
 			gapOf3s(ledger.Measurement{Leaders: []ledger.Leadership{{Member: "m1", Period: periodAt(0, 2)}}}), "none seen for 8.0s", "quorum",
 		},
-		"a restore":              {withRecovery(gapOf3s(ledger.Measurement{}), ScenarioRecovery{History: 1}, time.Minute), "gap: at least 3.0s", "gap 3"},
+		"a restore": {
+			withRecovery(gapOf3s(ledger.Measurement{}), ScenarioRecovery{History: 1}, time.Minute), "gap: at least 3.0s", "gap 3",
+		},
 		"a longer recovery":      {withRecovery(gapOf3s(ledger.Measurement{}), ScenarioRecovery{}, time.Minute), "latency", "gap"},
 		"a fault during a pause": {unobserved, "latency", "gap"},
 	} {

@@ -36,7 +36,7 @@ func (r Report) measureGap() (value int64, reason string) {
 	return int64(gap.Duration), reason
 }
 
-// gapUpperBound returns a length that no gap exceeds, if the RTO applies to the gap and only bounds on it are known. Otherwise it returns 0.
+// gapUpperBound returns a length that no gap exceeds, if the RTO applies to the gap and only bounds on it are known, and otherwise 0.
 func (r Report) gapUpperBound() time.Duration {
 	if !r.timesGap() || r.Scenario.firstUnobserved() >= 0 {
 		return 0
