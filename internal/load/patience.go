@@ -15,12 +15,12 @@ const Patience = 5 * time.Second
 // errAbandoned is the result of a write for which a worker has stopped waiting before Patience was over.
 var errAbandoned = fmt.Errorf("abandoned: %w", context.DeadlineExceeded)
 
-// limitWrite returns the context for a write through the target with the given index.
+// limitWrite returns the context for a write through the target with the given index. isConnected reports the state of its connection.
 //
 // A measured write gets Patience, because a slow write is not an outage. After Options.RequestTimeout, it is abandoned if the same member
 // has acknowledged a later write. It was then probably forwarded to a leader that is gone, and waiting would only idle the worker. It is
-// also abandoned if a pause is waiting for it.
-func (l *Load) limitWrite(ctx context.Context, target int) (context.Context, context.CancelFunc) {
+// also abandoned if the member is not connected, or if a pause is waiting for it.
+func (l *Load) limitWrite(ctx context.Context, target int, isConnected func() bool) (context.Context, context.CancelFunc) {
 	if !l.isMeasured.Load() {
 		return context.WithTimeout(ctx, l.options.RequestTimeout)
 	}
@@ -28,7 +28,7 @@ func (l *Load) limitWrite(ctx context.Context, target int) (context.Context, con
 	ctx, cancel := context.WithTimeout(ctx, Patience)
 	ctx, abandon := context.WithCancelCause(ctx)
 	timer := time.AfterFunc(l.options.RequestTimeout, func() {
-		for ctx.Err() == nil && l.latestServedCalls[target].Load() < sentAt && !l.pace.isPaused() {
+		for ctx.Err() == nil && l.latestServedCalls[target].Load() < sentAt && isConnected() && !l.pace.isPaused() {
 			await.Sleep(ctx, standbyInterval)
 		}
 		abandon(errAbandoned)

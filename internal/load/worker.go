@@ -10,6 +10,7 @@ import (
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"google.golang.org/grpc/connectivity"
 
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
@@ -93,7 +94,7 @@ func (w *worker) run(runCtx, requestCtx context.Context) {
 
 // write sends one operation and returns its ledger entry.
 func (w *worker) write(ctx context.Context, client *clientv3.Client, op operation) ledger.Entry {
-	ctx, cancel := w.load.limitWrite(ctx, w.current)
+	ctx, cancel := w.load.limitWrite(ctx, w.current, func() bool { return client.ActiveConnection().GetState() == connectivity.Ready })
 	defer cancel()
 	entry := ledger.Entry{Worker: w.index}
 	var compares []clientv3.Cmp
