@@ -35,7 +35,7 @@ type Requests struct {
 	Failed int64 `json:"failed"`
 }
 
-// Failures is a period in which a client kept sending requests that failed.
+// Failures is a period in which a client's requests kept failing, from when the first was sent until the last had failed.
 type Failures struct {
 	Period
 	// AtLeast is set if the client was paused or stopped before it saw the failures end.

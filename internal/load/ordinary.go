@@ -117,6 +117,7 @@ func (o *OrdinaryClient) dial(ctx context.Context, address string) (net.Conn, er
 // ordinaryRequest is one request of the ordinary client.
 type ordinaryRequest struct {
 	sentAt   time.Time
+	endedAt  time.Time
 	isWrite  bool
 	failed   bool
 	canceled bool
@@ -145,6 +146,7 @@ func (o *OrdinaryClient) sendUntil(ctx context.Context, pause <-chan struct{}) (
 			requests = append(requests, request)
 			wg.Go(func() {
 				err := o.send(ctx, isWrite)
+				request.endedAt = time.Now().UTC()
 				request.failed = err != nil
 				request.canceled = err != nil && ctx.Err() != nil
 			})
@@ -176,6 +178,7 @@ func summarize(requests []*ordinaryRequest, end time.Time) (sample ledger.Sample
 		end = requests[first].sentAt
 		requests = requests[:first]
 	}
+	var lastFailed time.Time // when that request was sent
 	for _, r := range requests {
 		count := &sample.Reads
 		if r.isWrite {
@@ -186,12 +189,15 @@ func summarize(requests []*ordinaryRequest, end time.Time) (sample ledger.Sample
 			continue
 		}
 		count.Failed++
-		if n := len(sample.Failures); n == 0 || r.sentAt.Sub(sample.Failures[n-1].To) > failureSpacing {
+		if r.sentAt.Sub(lastFailed) > failureSpacing {
 			sample.Failures = append(sample.Failures, ledger.Failures{Period: ledger.Period{From: r.sentAt}})
 		}
+		lastFailed = r.sentAt
 		current := &sample.Failures[len(sample.Failures)-1]
-		current.To = r.sentAt.Add(ordinaryInterval)
-		current.AtLeast = end.Sub(current.To) < failureSpacing
+		if r.endedAt.After(current.To) {
+			current.To = r.endedAt
+		}
+		current.AtLeast = end.Sub(lastFailed) < failureSpacing
 	}
 	return sample
 }

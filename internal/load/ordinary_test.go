@@ -21,7 +21,7 @@ func TestSummarize(t *testing.T) {
 	const results = "..x.x...............xx.c.xc.c"
 	var requests []*ordinaryRequest
 	for i, result := range results {
-		requests = append(requests, &ordinaryRequest{sentAt: at(i), failed: result != '.', canceled: result == 'c'})
+		requests = append(requests, &ordinaryRequest{sentAt: at(i), endedAt: at(i + 1), failed: result != '.', canceled: result == 'c'})
 	}
 	want := ledger.Sample{
 		Reads:   ledger.Requests{Sent: 23, Failed: 4},

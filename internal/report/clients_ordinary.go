@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 )
@@ -36,22 +37,28 @@ func (r Report) ordinaryFacts() []fact {
 	switch {
 	case len(s.Failures) > 0:
 		text = sharesText(*s) + " failed, " + r.failuresText(s.Failures)
-	case s.Pending > 0 && sent > 0:
-		text += fmt.Sprintf(", but it was stopped with %d unanswered", s.Pending)
 	case s.Pending > 0:
-		text = "stopped with " + pluralize(s.Pending, "request") + " unanswered"
+		text = "no failure yet, but it was stopped with " + pluralize(s.Pending, "request") + " unanswered"
 	case sent == 0 || r.Clients.LongestGap.AtLeast:
 		return nil
 	}
 	return []fact{{Label: ordinaryLabel, Value: text}}
 }
 
-// ordinaryNotes says why the ordinary client's failures can differ from the gap, if the result shows both.
+// ordinaryNotes says why the ordinary client's failures can differ from the gap, if the result shows that they do.
 func (r Report) ordinaryNotes() []string {
-	if c := r.Clients; c == nil || c.Ordinary == nil || len(c.Ordinary.Failures) == 0 || !r.showsGap() {
+	c := r.Clients
+	if c == nil || c.Ordinary == nil || len(c.Ordinary.Failures) == 0 || !r.showsGap() {
+		return nil
+	}
+	if (longestOf(c.Ordinary.Failures).Length() - c.LongestGap.Duration).Abs() < time.Second {
 		return nil
 	}
 	return []string{ordinaryDiffers}
+}
+
+func longestOf(periods []ledger.Failures) ledger.Failures {
+	return slices.MaxFunc(periods, func(a, b ledger.Failures) int { return cmp.Compare(a.Length(), b.Length()) })
 }
 
 // sharesText returns the shares of the reads and of the writes that failed, without a share of 0.
@@ -77,7 +84,7 @@ func formatShare(part, whole int64) string {
 
 // failuresText says for how long, and after which step, requests kept failing in the longest of the periods.
 func (r Report) failuresText(periods []ledger.Failures) string {
-	longest := slices.MaxFunc(periods, func(a, b ledger.Failures) int { return cmp.Compare(a.Length(), b.Length()) })
+	longest := longestOf(periods)
 	text := "for "
 	if longest.AtLeast {
 		text += "at least "
