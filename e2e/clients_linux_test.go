@@ -143,7 +143,11 @@ func expectLeadersInLogs(run string, measurements []ledger.Measurement) {
 			for _, path := range must(filepath.Glob(filepath.Join(run, "members", leader.Member+"*", "etcd.log"))) {
 				logs += string(must(os.ReadFile(path)))
 			}
-			Expect(strings.Contains(logs, fmt.Sprintf(`became leader at term %d"`, leader.Term))).To(BeTrue(), "%+v", leader)
+			election := "became leader at term "
+			if leader.Term > 0 {
+				election += fmt.Sprint(leader.Term, `"`)
+			}
+			Expect(strings.Contains(logs, election)).To(BeTrue(), "%+v", leader)
 		}
 	}
 }

@@ -67,7 +67,7 @@ func (p Period) Length() time.Duration { return p.To.Sub(p.From) }
 // Leadership is a Raft term and its leader. The period runs from the first to the last time at which the member reported that it leads.
 type Leadership struct {
 	Member string `json:"member"`
-	Term   uint64 `json:"term"`
+	Term   uint64 `json:"term"` // 0 if the leader was not seen to apply an entry of its own
 	Period
 }
 

@@ -35,8 +35,9 @@ type Meter struct {
 	cancel      context.CancelFunc
 	wg          sync.WaitGroup
 
-	mu       sync.Mutex
-	measured ledger.Measurement
+	mu          sync.Mutex
+	measured    ledger.Measurement
+	highestTerm uint64 // of the recorded leaders
 }
 
 // Measure starts a Meter. The caller must stop it before calling StopWriting or Stop.
@@ -146,46 +147,64 @@ func (w *worker) writeStandby(ctx context.Context) {
 // followLeader asks a member whether it leads, until ctx is done. A status request commits no entry.
 func (m *Meter) followLeader(ctx context.Context, c *connection) {
 	timeout := m.load.options.RequestTimeout
-	isRecorded := false // the member has kept claiming to lead since its leadership was recorded
+	previous := unknownRole
 	for ; ctx.Err() == nil; await.Sleep(ctx, leaderInterval) {
 		client, err := c.readyClient(ctx, timeout)
 		if err != nil {
-			isRecorded = false
+			previous = unknownRole
 			continue
 		}
 		requestCtx, cancel := context.WithTimeout(ctx, timeout)
 		// client.Status would open a new connection each time.
 		status, err := pb.NewMaintenanceClient(client.ActiveConnection()).Status(requestCtx, &pb.StatusRequest{})
 		cancel()
-		if err != nil {
+		switch {
+		case err != nil:
 			c.invalidate()
+			previous = unknownRole
+		case status.GetLeader() != status.GetHeader().GetMemberId():
+			previous = follower
+		default:
+			previous = m.recordLeader(c.target.Name(), status.GetRaftTerm(), previous)
 		}
-		leads := err == nil && status.GetLeader() == status.GetHeader().GetMemberId()
-		isRecorded = leads && m.recordLeader(c.target.Name(), status.GetRaftTerm(), isRecorded)
 	}
 }
 
-// recordLeader notes that a member claims to lead, and reports whether its leadership has been recorded. isRecorded is the result for the
-// member's previous response.
+// role is what a member's last status response has shown.
+type role int
+
+const (
+	unknownRole    role = iota
+	follower            // or a candidate
+	recordedLeader      // it has kept claiming to lead since its election was recorded
+)
+
+// recordLeader notes that a member claims to lead, and returns its role. It ignores the claim of a deposed leader.
 //
-// A member reports the term of the last entry that it has applied. A new leader's term can thus be an earlier one at first, and rise
-// without another election. recordLeader ignores the claim of a deposed leader, and one for a term that already has a leader.
-func (m *Meter) recordLeader(member string, term uint64, isRecorded bool) bool {
+// A member reports the term of the last entry that it has applied (server/etcdserver/server.go, apply). A new leader's term is thus an
+// earlier one at first, and stays so if the leader commits nothing.
+func (m *Meter) recordLeader(member string, term uint64, previous role) role {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	now := time.Now().UTC()
 	leaders := m.measured.Leaders
-	switch last := len(leaders) - 1; {
-	case isRecorded && member == leaders[last].Member:
-		leaders[last].Term = term
-		leaders[last].To = now
-	case last < 0 || term > leaders[last].Term:
-		m.measured.Leaders = append(leaders, ledger.Leadership{Member: member, Term: term, Period: ledger.Period{From: now, To: now}})
-		return true
-	case term == leaders[last].Term && member == leaders[last].Member:
-		leaders[last].To = now
+	last := len(leaders) - 1
+	isNewTerm := term > m.highestTerm
+	switch {
+	case previous == recordedLeader && member == leaders[last].Member:
+	case last < 0 || isNewTerm || previous == follower:
+		m.measured.Leaders = append(leaders, ledger.Leadership{Member: member, Period: ledger.Period{From: now}})
+		last++
+		previous = recordedLeader
+	case term != leaders[last].Term || member != leaders[last].Member:
+		return previous
 	}
-	return isRecorded
+	m.measured.Leaders[last].To = now
+	if isNewTerm {
+		m.measured.Leaders[last].Term = term
+		m.highestTerm = term
+	}
+	return previous
 }
 
 // awaitLeader waits briefly until the leader of the latest term in which a write was acknowledged is known.
@@ -195,7 +214,7 @@ func (m *Meter) awaitLeader(ctx context.Context) {
 		m.mu.Lock()
 		defer m.mu.Unlock()
 		term := uint64(m.load.latestTerm.Load())
-		if n := len(m.measured.Leaders); n == 0 || m.measured.Leaders[n-1].Term < term {
+		if len(m.measured.Leaders) == 0 || m.highestTerm < term {
 			return fmt.Errorf("no member claims term %d", term)
 		}
 		return nil

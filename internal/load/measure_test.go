@@ -50,18 +50,19 @@ func TestMeterWritesWhileTheWorkersAreStuck(t *testing.T) {
 
 func TestMeterIgnoresOutdatedClaimsToLead(t *testing.T) {
 	var m Meter
-	m.recordLeader("m1", 2, false)
-	m.recordLeader("m2", 2, false) // elected, but has not applied an entry of its term
-	m.recordLeader("m2", 3, false)
-	m.recordLeader("m1", 2, true) // isolated
-	m.recordLeader("m2", 3, true)
-	m.recordLeader("m2", 4, false) // elected again in term 5, and has applied an entry of a leader that was missed
-	m.recordLeader("m2", 5, true)
+	m.recordLeader("m1", 2, unknownRole)
+	m.recordLeader("m2", 2, follower) // elected, but has not applied an entry of its term
+	m.recordLeader("m2", 3, recordedLeader)
+	m.recordLeader("m1", 2, recordedLeader) // isolated
+	m.recordLeader("m1", 2, unknownRole)    // resumed
+	m.recordLeader("m2", 4, follower)       // elected again in term 5, and has applied an entry of a leader that was missed
+	m.recordLeader("m2", 5, recordedLeader)
+	m.recordLeader("m3", 5, follower) // loses the next election before it commits anything
 	var got []string
 	for _, leader := range m.measured.Leaders {
 		got = append(got, fmt.Sprint(leader.Member, "@", leader.Term))
 	}
-	if want := []string{"m1@2", "m2@3", "m2@5"}; !slices.Equal(got, want) {
+	if want := []string{"m1@2", "m2@3", "m2@5", "m3@0"}; !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }

@@ -258,7 +258,8 @@ func (v *timeView) addClients(r Report, axis timeline) {
 		for _, leader := range m.Leaders {
 			if i := slices.IndexFunc(v.Lanes, func(l lane) bool { return l.Name == leader.Member }); i >= 0 {
 				from := later(leader.From, axis.span.From)
-				mark := axis.segment(from, later(from, leader.To), "leader", fmt.Sprintf("leader in term %d", leader.Term))
+				term := formatOr(leader.Term, func(term uint64) string { return fmt.Sprintf(" in term %d", term) }, "")
+				mark := axis.segment(from, later(from, leader.To), "leader", "leader"+term)
 				v.Lanes[i].Leading = append(v.Lanes[i].Leading, mark)
 				v.HasLeaders = true
 			}
