@@ -54,7 +54,10 @@ func (r Report) gapAnswer(a answer) answer {
 		a.Short += " to " + formatShortDuration(bound)
 		a.Text += "; " + unknown
 	case unknown != "":
-		a.Text = fmt.Sprintf("%s; the longest gap in writes was at least %s", unknown, a.Short)
+		a.Text = unknown
+		if r.showsGap() {
+			a.Text += "; the longest gap in writes was at least " + a.Short
+		}
 		a.Short = "UNKNOWN"
 		a.Class = cmp.Or(a.Class, NoVerdict)
 	case r.Clients.hasExclusions():

@@ -104,7 +104,8 @@ func (h *histogram) add(e ledger.Entry) {
 // count adds a request to the buckets. A request that returned outside the axis counts only for the time in which it was in flight.
 func (h *histogram) count(e ledger.Entry) {
 	at := h.span.bucket(e.Return)
-	hasResponse := e.Outcome == ledger.Acknowledged || e.Outcome == ledger.Refused
+	isRejected := e.Outcome == ledger.Refused || resultOfWrite(e) == writeRejected
+	hasResponse := e.Outcome == ledger.Acknowledged || isRejected
 	switch {
 	case !h.span.contains(e.Return):
 		if !hasResponse && e.Return.After(h.span.To) && e.Call.Before(h.span.To) {
@@ -112,7 +113,7 @@ func (h *histogram) count(e ledger.Entry) {
 		}
 	case e.Outcome == ledger.Acknowledged:
 		h.acknowledged[at]++
-	case e.Outcome == ledger.Refused:
+	case isRejected:
 		h.refused[at]++
 	default:
 		h.unknown[at]++

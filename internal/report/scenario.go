@@ -104,13 +104,17 @@ func (s *Scenario) count(match func(ScenarioRecovery) bool) (n int) {
 
 // timeText explains the scenario's recovery time.
 func (s *Scenario) timeText() string {
-	text := "from the fault that cost quorum to the first write, excluding wait steps"
+	text := "from the fault that cost quorum to the first write"
 	switch withQuorum := s.count(func(r ScenarioRecovery) bool { return !r.QuorumLost }); {
 	case withQuorum == 0:
 	case withQuorum == len(s.Recoveries()):
 		text = "from the recovery step to the first write"
 	default:
-		text = "from the fault that cost quorum, or else from the recovery step, to the first write, excluding wait steps"
+		text = "from the fault that cost quorum, or else from the recovery step, to the first write"
+	}
+	isWait := func(step ScenarioStep) bool { return strings.HasPrefix(step.Text, "wait:") }
+	if s.count(func(r ScenarioRecovery) bool { return r.QuorumLost }) > 0 && slices.ContainsFunc(s.Steps, isWait) {
+		text += ", excluding wait steps except to confirm the loss"
 	}
 	if n := len(s.Recoveries()); n > 1 {
 		text = fmt.Sprintf("the slowest of %d recoveries, %s", n, text)
