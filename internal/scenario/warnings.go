@@ -116,7 +116,7 @@ func (s Scenario) predict(run Run, random *rand.Rand) ([]warning, bool) {
 		waited += step.Wait
 	}
 	if run.RTO != nil && !hasRecovery {
-		p.checkGap(unobserved)
+		p.checkGap(unobserved, sim.state)
 	}
 	if run.HasApplication && !slices.ContainsFunc(s.Steps, mayChangeApplication) {
 		p.warn(0, "app", "the run will have NO VERDICT unless the application writes to etcd by itself, because no step makes it write. "+
@@ -146,8 +146,8 @@ func (p *prediction) checkHeal(step Step, before, after *State) {
 }
 
 // checkGap warns if the longest gap in writes, to which the RTO applies without a recovery, is unknown. unobserved is the line of a step
-// whose gap is not measured, or 0.
-func (p *prediction) checkGap(unobserved int) {
+// whose gap is not measured, or 0. last is the state after the last step.
+func (p *prediction) checkGap(unobserved int, last *State) {
 	switch {
 	case p.run.HasApplication:
 		p.warn(0, "rto", "the run will have NO VERDICT, because no step causes quorum loss or restores the cluster, and gaps in an "+
@@ -155,6 +155,8 @@ func (p *prediction) checkGap(unobserved int) {
 	case unobserved > 0:
 		p.warn(unobserved, "rto", "the run will have NO VERDICT, because the writers are paused, so rto cannot be measured for this step. "+
 			"Add \"writes: 1\" before it")
+	case last.RejectsPuts():
+		p.warn(0, "rto", "the run cannot meet rto, because an alarm still rejects writes after the last step. Add the steps that end the alarm")
 	}
 }
 

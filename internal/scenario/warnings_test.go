@@ -49,6 +49,7 @@ func TestACertainMistakeGetsAWarning(t *testing.T) {
 		{"app: change; kill: follower; heal: all", Run{RTO: new(time.Minute), HasApplication: true}, 0, "not measured"},
 		{"backup: a; restore: {name: a, members: 1}; slow-network: m1", Run{}, 4, "no peers"},
 		{"request: key-put; writes: 1; kill: m1; writes: pause; heal: m1; kill: leader", Run{RTO: new(time.Minute)}, 7, "writers are paused"},
+		{"fill-quota", Run{RTO: new(time.Minute)}, 0, "alarm still rejects"},
 		{"fill-quota; expect: writes", Run{}, 3, "an alarm rejects writes"},
 		{"kill: m1; expect: {leader: m1}", Run{}, 3, "cannot reach a majority"},
 		{"lossy-network: all", Run{Members: 1}, 2, "no peers"},
