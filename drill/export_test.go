@@ -88,7 +88,7 @@ func (s Steps) RunUnchecked(ctx context.Context, text string) (modelErr, etcdErr
 	if modelErr != nil {
 		return modelErr, e.run(ctx, step, e.state)
 	}
-	return nil, e.runAll(ctx, steps)
+	return nil, e.narrate(report.ScenarioStep{Text: text}, text, text, func() error { return e.runAll(ctx, steps) })
 }
 
 // Cluster returns the current members.

@@ -192,6 +192,7 @@ func (m *Meter) recordLeader(member string, term uint64, previous role) role {
 	isNewTerm := term > m.highestTerm
 	switch {
 	case previous == recordedLeader && member == leaders[last].Member:
+	case previous == unknownRole && last >= 0 && member == leaders[last].Member && leaders[last].Term == 0:
 	case last < 0 || isNewTerm || previous == follower:
 		m.measured.Leaders = append(leaders, ledger.Leadership{Member: member, Period: ledger.Period{From: now}})
 		last++
