@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/harness"
-	"github.com/etcd-drill/etcd-drill/internal/act/admin"
 	"github.com/etcd-drill/etcd-drill/internal/act/readiness"
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/report"
@@ -26,9 +25,7 @@ type engine struct {
 	drill  *Drill // owns the run directory; each history has a drill of its own
 	random *rand.Rand
 
-	app       *appClients // nil with the workload
-	script    *appScript  // nil unless the application is a script
-	disrupted bool        // the application has seen a step that can disturb it
+	clients clients
 
 	state     *scenario.State
 	original  *harness.Cluster // nil until it has started
@@ -62,8 +59,9 @@ type impossibleError struct{ error }
 
 func (i impossibleError) Unwrap() error { return i.error }
 
+// newEngine returns an engine whose clients are the workload.
 func newEngine(d *Drill, zones []scenario.Zone) *engine {
-	return &engine{
+	e := &engine{
 		drill:    d,
 		random:   d.spec.Stream(spec.StreamVictims),
 		state:    scenario.NewState(d.spec.Members, zones),
@@ -72,6 +70,8 @@ func newEngine(d *Drill, zones []scenario.Zone) *engine {
 		outages:  map[int]verify.Outage{},
 		position: "the start of the scenario",
 	}
+	e.clients = workloadClients{engine: e}
+	return e
 }
 
 // start starts the cluster and the workload, and returns when the workload has written its keys.
@@ -100,21 +100,13 @@ func (e *engine) adopt(ctx context.Context, cluster *harness.Cluster) error {
 	return e.fill(ctx, cluster)
 }
 
-// fill starts the first history's workload, if any, on the original cluster.
+// fill starts the first history on the original cluster.
 func (e *engine) fill(ctx context.Context, cluster *harness.Cluster) error {
 	e.original = cluster
 	e.cluster = cluster
 	e.history.first = cluster
 	defer func() { e.leadership = e.readLeadership(ctx) }()
-	if e.app != nil {
-		return nil
-	}
-	if d := e.history.drill; d.spec.Auth {
-		if err := admin.MakeUsers(ctx, e.cluster, d.root); err != nil {
-			return err
-		}
-	}
-	return e.history.startWorkload(ctx, e.cluster)
+	return e.clients.startHistory(ctx)
 }
 
 // do runs a step.
@@ -136,10 +128,8 @@ func (e *engine) do(ctx context.Context, step scenario.Step) error {
 			ctx, stop = e.endOnCrash(ctx)
 			defer stop()
 		}
-		if e.app != nil {
-			if err := e.prepareApplication(ctx, step); err != nil {
-				return err
-			}
+		if err := e.clients.beforeStep(ctx, step); err != nil {
+			return err
 		}
 		steps, err := e.expand(ctx, step)
 		if err != nil {
@@ -159,11 +149,8 @@ func (e *engine) do(ctx context.Context, step scenario.Step) error {
 // finish heals the remaining faults, replaces the members without data, and verifies every member. It then runs the crash test, or checks
 // the application.
 func (e *engine) finish(ctx context.Context) error {
-	text := "heal, verify and crash-test the cluster"
-	if e.app != nil {
-		text = "heal and verify the cluster"
-	}
-	err := e.narrate(report.ScenarioStep{Text: text, Final: true}, "the last step", "healing and verifying the cluster", func() error {
+	step := report.ScenarioStep{Text: e.clients.finalStep(), Final: true}
+	err := e.narrate(step, "the last step", "healing and verifying the cluster", func() error {
 		if e.state.NeedsRestore() {
 			return errors.New("too many members have lost their data, so the cluster cannot regain quorum and cannot be verified. " +
 				"Add a restore step")
@@ -176,10 +163,7 @@ func (e *engine) finish(ctx context.Context) error {
 				return err
 			}
 		}
-		if e.app != nil {
-			return e.checkApplication(ctx)
-		}
-		return e.history.runCrashTest(ctx, generatedData)
+		return e.clients.finish(ctx)
 	})
 	e.finished = err == nil
 	return err
@@ -274,13 +258,8 @@ func (e *engine) retract(reason error) error {
 func (e *engine) runAll(ctx context.Context, steps []scenario.Step) error {
 	startedAt := time.Now()
 	for _, step := range steps {
-		if step.PausesWriters() {
-			if err := e.pauseWriters(ctx); err != nil {
-				return err
-			}
-		}
-		if step.Disrupts() && e.history.resumeWriters != nil {
-			e.step().Unobserved = !e.step().Final
+		if err := e.clients.beforeAction(ctx, step); err != nil {
+			return err
 		}
 		if e.endsUnobservedLoss(step) {
 			if err := e.expectNoQuorum(ctx); err != nil {
@@ -322,15 +301,6 @@ func targetsOf(steps []scenario.Step) (names []string) {
 		names = append(names, step.Target...)
 	}
 	return slices.Compact(slices.Sorted(slices.Values(names)))
-}
-
-// followMembers tells the clients that the membership has changed.
-func (e *engine) followMembers() {
-	if e.app != nil {
-		e.app.relay.Admit(e.cluster)
-	} else {
-		e.history.workload.Follow(e.cluster)
-	}
 }
 
 // only returns the part of the cluster that consists of the named members.

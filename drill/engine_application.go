@@ -7,27 +7,35 @@ import (
 	"slices"
 	"time"
 
+	"github.com/etcd-drill/etcd-drill/faults"
+	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/act/application"
+	"github.com/etcd-drill/etcd-drill/internal/act/request"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/scenario"
+	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// This file has what the engine does if the user's application replaces the workload. A history then has no ledger and no crash test.
+// applicationClients implements clients with the user's application. A history then has no ledger and no crash test.
+type applicationClients struct {
+	engine *engine
+	app    *appClients
+}
 
-// prepareApplication does what must precede a step, while the cluster can still be read.
-func (e *engine) prepareApplication(ctx context.Context, step scenario.Step) error {
-	if step.Disrupts() && e.script != nil && !e.disrupted {
-		if err := e.script.checkBeforeFault(ctx); err != nil {
-			return err
-		}
-	}
-	e.disrupted = e.disrupted || step.Disrupts()
+func (applicationClients) required(Spec) verify.Required { return spec.RequiredForApplicationHistory() }
+
+func (applicationClients) startHistory(context.Context) error { return nil }
+
+// beforeStep reads what it needs while the cluster can still be read.
+func (a applicationClients) beforeStep(ctx context.Context, step scenario.Step) error {
+	e := a.engine
 	if step.Verb == scenario.Inject && step.Fault.Traits().Damages { // the fault needs the application's last writes in the database file
 		await.Sleep(ctx, flushDelay)
 	}
 	if step.Disrupts() {
-		return e.noteKeys(ctx)
+		return a.noteKeys(ctx)
 	}
 	if responding := e.members(e.state.Responding()); step.Verb == scenario.Backup && len(responding) > 0 {
 		return checkLogin(ctx, responding[0])
@@ -36,7 +44,8 @@ func (e *engine) prepareApplication(ctx context.Context, step scenario.Step) err
 }
 
 // noteKeys remembers the application's keys, unless the faults in effect may keep the members from serving them.
-func (e *engine) noteKeys(ctx context.Context) error {
+func (a applicationClients) noteKeys(ctx context.Context) error {
+	e := a.engine
 	inSync := e.members(e.state.InSync())
 	if e.state.Quorum() != scenario.Kept || len(inSync) == 0 {
 		return nil
@@ -44,68 +53,158 @@ func (e *engine) noteKeys(ctx context.Context) error {
 	if err := checkLogin(ctx, inSync[0]); err != nil {
 		return err
 	}
-	return e.app.noteKeys(ctx, inSync[0])
+	return a.app.noteKeys(ctx, inSync[0])
+}
+
+func (a applicationClients) beforeAction(ctx context.Context, step scenario.Step) error {
+	switch {
+	case step.Verb == scenario.Backup:
+		return a.awaitApplied(ctx, step.Target[0])
+	case step.Verb == scenario.Add || step.Restores(): // the new members advertise their URLs at the relay
+		return a.app.relay.Listen(ctx, step.Target)
+	}
+	return nil
 }
 
 // awaitApplied waits until a member has every write that the application has seen acknowledged, unless a fault may prevent that. The
 // highest revision does not show this, because leases and users have none.
-func (e *engine) awaitApplied(ctx context.Context, name string) error {
+func (a applicationClients) awaitApplied(ctx context.Context, name string) error {
+	e := a.engine
 	if e.state.Quorum() != scenario.Kept || !slices.Contains(e.state.InSync(), name) {
 		return nil
 	}
 	return e.blame(ctx, e.state, e.awaitReady(ctx, []string{name}))
 }
 
-// listenFor gives members that are about to start client URLs at the application's relay.
-func (e *engine) listenFor(ctx context.Context, names []string) error {
-	if e.app == nil {
-		return nil
+func (a applicationClients) actions(ctx context.Context, step scenario.Step, _ *scenario.State) actions {
+	e := a.engine
+	putFiller := func(ctx context.Context, filling request.Filling, _ string, bytes int) error {
+		return filling.PutUnrecorded(ctx, bytes)
 	}
-	return e.app.relay.Listen(ctx, names)
+	return actions{
+		scenario.FillQuota:  func() error { return e.fillQuota(ctx, putFiller) },
+		scenario.Compare:    func() error { return e.compareOnRequest(ctx, e.compareMembers) }, // the application cannot be paused
+		scenario.Disconnect: func() error { return a.app.Disconnect(step.Target) },
+		scenario.Reconnect:  func() error { return a.app.Disconnect(nil) },
+	}
 }
 
-// callScript runs an app step. Its time does not count toward a recovery.
+func (applicationClients) provideTraffic(ctx context.Context, traits faults.Traits, via *harness.Member) (stop func()) {
+	return tickFor(ctx, traits, []*harness.Member{via})
+}
+
+func (a applicationClients) followMembers() { a.app.relay.Admit(a.engine.cluster) }
+
+// afterAction commits an entry, and waits until the members that have caught up have it too, because the application may be idle. It does
+// not check the member lists, because the application may add members of its own.
+func (a applicationClients) afterAction(ctx context.Context, _ scenario.Step, state *scenario.State, caughtUp []string) error {
+	e := a.engine
+	if len(caughtUp) == 0 || e.state.Quorum() != scenario.Kept {
+		return nil
+	}
+	err := e.awaitQuorum(ctx, e.state)
+	if err == nil {
+		err = e.awaitCatchUp(ctx, caughtUp)
+	}
+	return e.blame(ctx, state, err)
+}
+
+func (a applicationClients) stopForRecovery(context.Context) error {
+	a.app.relay.Hold()
+	return nil
+}
+
+func (a applicationClients) verifyRestored(ctx context.Context, startedAt time.Time) error {
+	return a.verified(a.app.verifyRestored(ctx, &a.engine.history.runState, startedAt))
+}
+
+func (a applicationClients) verifyHealed(ctx context.Context, healed Healed) error {
+	return a.verified(a.app.verifyHealed(ctx, &a.engine.history.runState, healed))
+}
+
+func (a applicationClients) verifySurviving(ctx context.Context, healed Healed) error {
+	a.engine.history.recovery.Restored = &RestoredCluster{Cluster: a.engine.cluster}
+	return a.verifyHealed(ctx, healed)
+}
+
+// verified takes the results of a verification, and lets the application reach the cluster.
+func (a applicationClients) verified(leased report.LeasedKeys, err error) error {
+	e := a.engine
+	a.app.admit(e.cluster)
+	e.step().Leased = leased
+	return e.history.setVerdict(e.history.verdict, err)
+}
+
+func (applicationClients) verifyNotServing(*scenarioHistory) verifyFunc { return refuseToVerify }
+
+func (applicationClients) finalStep() string { return "heal and verify the cluster" }
+
+func (a applicationClients) finish(context.Context) error {
+	a.app.relay.Disconnect(nil)
+	return nil
+}
+
+func (applicationClients) describe(out *Report) { withoutWorkload(out) }
+
+// scriptClients implements clients with an application that etcd-drill drives through the user's script.
+type scriptClients struct {
+	applicationClients
+	script    *appScript
+	disrupted bool // the application has seen a step that can disturb it
+}
+
+func (s *scriptClients) beforeStep(ctx context.Context, step scenario.Step) error {
+	if step.Disrupts() && !s.disrupted {
+		if err := s.script.checkBeforeFault(ctx); err != nil {
+			return err
+		}
+		s.disrupted = true
+	}
+	return s.applicationClients.beforeStep(ctx, step)
+}
+
+func (s *scriptClients) actions(ctx context.Context, step scenario.Step, before *scenario.State) actions {
+	all := s.applicationClients.actions(ctx, step, before)
+	all[scenario.App] = func() error { return s.call(ctx, step.Call) }
+	all[scenario.Writes] = func() error { return s.script.await(ctx, application.Change) } // a write can fail during an election
+	return all
+}
+
+// call runs an app step. Its time does not count toward a recovery.
 //
 // A check that fails after a fault does not stop the scenario, because only the later verification shows whether etcd is to blame.
-func (e *engine) callScript(ctx context.Context, name string) error {
+func (s *scriptClients) call(ctx context.Context, name string) error {
+	e := s.engine
 	startedAt := time.Now()
 	defer func() { e.excludeFromRecovery(time.Since(startedAt)) }()
 	switch {
 	case name != application.Check:
-		return e.script.call(ctx, name)
-	case !e.disrupted:
-		return e.script.checkBeforeFault(ctx)
-	case e.script.result != nil:
+		return s.script.call(ctx, name)
+	case !s.disrupted:
+		return s.script.checkBeforeFault(ctx)
+	case s.script.result != nil:
 		return nil
 	}
-	err := e.script.await(ctx, name)
+	err := s.script.await(ctx, name)
 	if err == nil || ctx.Err() != nil || errors.Is(err, application.ErrNotRun) {
 		return err
 	}
 	e.step().Failure = "the application's check failed"
-	e.script.result = &report.Application{Failure: fmt.Sprintf("in %s, %v", e.position, err)}
+	s.script.result = &report.Application{Failure: fmt.Sprintf("in %s, %v", e.position, err)}
 	return nil
 }
 
-// checkApplication reconnects the application and decides whether it has recovered, after the last verification.
-func (e *engine) checkApplication(ctx context.Context) error {
-	e.app.relay.Disconnect(nil)
-	if e.script == nil || e.script.result != nil {
-		return nil
-	}
-	if _, err := e.app.readKeys(ctx, e.cluster.Members()[0]); err != nil {
+// finish also decides whether the application has recovered.
+func (s *scriptClients) finish(ctx context.Context) error {
+	if err := s.applicationClients.finish(ctx); err != nil || s.script.result != nil {
 		return err
 	}
-	if !e.app.written {
+	if _, err := s.app.readKeys(ctx, s.engine.cluster.Members()[0]); err != nil {
+		return err
+	}
+	if !s.app.written {
 		return errors.New("the application wrote nothing to etcd, so the scenario would prove nothing. " +
 			"Add the step \"app: change\", and make the script change a key at $ETCDCTL_ENDPOINTS")
 	}
-	return e.script.checkRecovery(ctx, e.app)
-}
-
-// verified takes the results of verifying an application's cluster, and lets the application reach it.
-func (e *engine) verified(leased report.LeasedKeys, err error) error {
-	e.app.admit(e.cluster)
-	e.step().Leased = leased
-	return e.history.setVerdict(e.history.verdict, err)
+	return s.script.checkRecovery(ctx, s.app)
 }

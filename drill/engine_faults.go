@@ -48,7 +48,7 @@ func (e *engine) inject(ctx context.Context, step scenario.Step, before *scenari
 	if err != nil {
 		return fmt.Errorf("start %s: %w", step.During, err)
 	}
-	defer e.provideTraffic(ctx, traits, slices.Concat(e.members(inSync), victims)[0])()
+	defer e.clients.provideTraffic(ctx, traits, slices.Concat(e.members(inSync), victims)[0])()
 	group, groupCtx := errgroup.WithContext(ctx)
 	for i, m := range victims {
 		v := faults.Victim{

@@ -22,6 +22,8 @@ type fixture struct {
 	steps  *scenarioRun
 	first  *harness.Cluster // the original cluster
 	outage *Outage          // what has been observed since the last step, if that injected a fault
+	// hasWorkload is set once StartWorkload has replaced the application.
+	hasWorkload bool
 	// unobserved is the last step if it injected a fault through Do, and nobody has asked for its effect on quorum yet.
 	unobserved *injection
 }
@@ -40,7 +42,7 @@ func (d *Drill) StartForApplication(ctx context.Context) (application.Cluster, e
 	}
 	d.required = requiredForApplicationTest()
 	steps := &scenarioRun{runState: runState{drill: d}, engine: newEngine(d, nil), inGo: true}
-	steps.engine.app = clients
+	steps.engine.clients = applicationClients{engine: steps.engine, app: clients}
 	return &fixture{appClients: clients, steps: steps, first: cluster}, nil
 }
 
@@ -82,7 +84,8 @@ func (f *fixture) StartWorkload(ctx context.Context, keys int) error {
 	}
 	d.policy.ownWorkload = false
 	d.required = spec.Required(spec.Scenario, d.spec, false)
-	e.app = nil
+	e.clients = workloadClients{engine: e}
+	f.hasWorkload = true
 	return e.adopt(ctx, f.first)
 }
 
@@ -117,7 +120,7 @@ func (f *fixture) do(ctx context.Context, steps ...scenario.Step) error {
 			return err
 		}
 	}
-	if e.app == nil {
+	if f.hasWorkload {
 		f.admit(e.cluster)
 	}
 	return nil
@@ -132,9 +135,9 @@ func (f *fixture) Do(ctx context.Context, text string) ([]string, error) {
 		return nil, fmt.Errorf("%w: %w", ErrUsage, err)
 	case step.Verb == scenario.App:
 		return nil, fmt.Errorf("%w: the step app calls the script of rehearse --app SCRIPT. In a test, call your application directly", ErrUsage)
-	case step.NeedsApplication() && e.app == nil:
+	case step.NeedsApplication() && f.hasWorkload:
 		return nil, fmt.Errorf("%w: the step %s acts on your application, which StartWorkload has replaced", ErrUsage, step.Keyword())
-	case (step.Verb == scenario.Writes || step.NeedsWorkload()) && e.app != nil:
+	case (step.Verb == scenario.Writes || step.NeedsWorkload()) && !f.hasWorkload:
 		remedy := f.drill.policy.advice("Call StartWorkload first, or let your application write", "Let your application write instead")
 		return nil, fmt.Errorf("%w: the workload is not running. %s", ErrUsage, remedy)
 	}
@@ -201,7 +204,7 @@ func (f *fixture) Heal(ctx context.Context) (application.Recovery, error) {
 		return application.Recovery{}, errNoOutage
 	case e.state.NeedsRestore():
 		return application.Recovery{}, fmt.Errorf("%w: too many members have lost their data to regain quorum. Call Restore", ErrUsage)
-	case e.app == nil:
+	case f.hasWorkload:
 		return application.Recovery{}, f.do(ctx, e.state.Ending()...)
 	case e.loss != nil:
 		f.relay.Hold()
@@ -243,7 +246,7 @@ func (f *fixture) nameOf(backup recovery.Source) (string, error) {
 			return name, nil
 		}
 	}
-	if e.app == nil || backup.SHA256 == "" {
+	if f.hasWorkload || backup.SHA256 == "" {
 		return "", fmt.Errorf("%w: no backup specified. Pass the result of Backup or CopyDB", ErrUsage)
 	}
 	name := fmt.Sprintf("file-%d", len(e.backups)+1)
@@ -254,14 +257,14 @@ func (f *fixture) nameOf(backup recovery.Source) (string, error) {
 
 // bumpFor returns the bump with which a backup starts above every revision that clients have seen, including those after an earlier bump.
 func (f *fixture) bumpFor(ctx context.Context, backup recovery.Source) (uint64, error) {
-	e := f.steps.engine
+	clients := applicationClients{engine: f.steps.engine, app: f.appClients}
 	var ahead uint64
-	if e.app == nil {
+	if f.hasWorkload {
 		for _, step := range f.steps.scenario.Steps {
 			ahead += step.Bump
 		}
 	} else {
-		if err := errors.Join(f.begin(ctx), e.noteKeys(ctx)); err != nil {
+		if err := errors.Join(f.begin(ctx), clients.noteKeys(ctx)); err != nil {
 			return 0, err
 		}
 		ahead = uint64(max(f.highest-backup.LastRecord, 0))

@@ -14,9 +14,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/collect"
 	"github.com/etcd-drill/etcd-drill/internal/load"
 	"github.com/etcd-drill/etcd-drill/internal/scenario"
-	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
-	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
 // scenarioHistory is the part of a scenario in which no acknowledged write may be lost. It ends with a restore, with a forced cluster or
@@ -76,10 +74,7 @@ func (e *engine) openHistory() error {
 		}
 	}
 	d.history = number
-	d.required = spec.RequiredForHistory(d.spec, recovery.Plan{})
-	if e.app != nil {
-		d.required = spec.RequiredForApplicationHistory()
-	}
+	d.required = e.clients.required(d.spec)
 	e.history = &scenarioHistory{runState: runState{drill: d}, requests: newSender(d, users)}
 	e.histories = append(e.histories, e.history)
 	// The verifier counts the age of leases from this event.
@@ -96,14 +91,14 @@ func isProgress(name EventName) bool {
 
 // nextHistory closes the history whose recovery has been verified, and starts the next one on the recovered cluster.
 func (e *engine) nextHistory(ctx context.Context) error {
-	if err := e.openNextHistory(ctx); err != nil || e.app != nil {
+	if err := e.openNextHistory(ctx); err != nil {
 		return err
 	}
-	return e.startWriting(ctx)
+	return e.clients.startHistory(ctx)
 }
 
-// openNextHistory is the part of nextHistory that changes no data. It reads the data with which the history starts.
-func (e *engine) openNextHistory(ctx context.Context) (err error) {
+// openNextHistory is the part of nextHistory that does not involve the clients.
+func (e *engine) openNextHistory(ctx context.Context) error {
 	previous := e.history
 	if err := e.closeHistory(ctx, nil); err != nil {
 		return err
@@ -116,12 +111,13 @@ func (e *engine) openNextHistory(ctx context.Context) (err error) {
 	}
 	h := e.history
 	h.drill.trackCluster(e.cluster)
-	if err := h.drill.events.Emit(EventReady, "cluster %s", e.cluster.ID()); err != nil {
-		return err
-	}
-	if h.first = e.cluster; e.app != nil {
-		return nil
-	}
+	h.first = e.cluster
+	return h.drill.events.Emit(EventReady, "cluster %s", e.cluster.ID())
+}
+
+// readBase compares the members of a recovered cluster, and reads the data with which the workload's history starts. It changes no data.
+func (e *engine) readBase(ctx context.Context) (err error) {
+	h := e.history
 	h.rebuilt = e.state.Members()
 	if err := e.compareState(ctx); err != nil {
 		return err
@@ -152,7 +148,10 @@ func (e *engine) followRecovery(ctx context.Context, upcoming []scenario.Step) e
 	isWaitingToWrite := h.base != nil && h.workload == nil
 	switch needsNoWriters := scenario.StartsWithRestart(upcoming); {
 	case h.verified && isSuspended && needsNoWriters:
-		return e.openNextHistory(ctx)
+		if err := e.openNextHistory(ctx); err != nil {
+			return err
+		}
+		return e.readBase(ctx)
 	case isWaitingToWrite && e.state.Healthy() && !needsNoWriters:
 		return e.startWriting(ctx)
 	}
@@ -223,11 +222,7 @@ func (e *engine) closeHistory(ctx context.Context, runErr error) error {
 		_, err := workload.Stop(ctx)
 		errs = append(errs, err)
 	}
-	verifyData := h.verifyRestore
-	if e.app != nil {
-		verifyData = refuseToVerify
-	}
-	err := h.recordIncidents(ctx, runErr, verifyData)
+	err := h.recordIncidents(ctx, runErr, e.clients.verifyNotServing(h))
 	err = h.recordSeen(ctx, h.observations(), err)
 	for _, workload := range d.loads {
 		errs = append(errs, workload.spill.Close())
@@ -276,27 +271,8 @@ func (h *scenarioHistory) setVerdict(verdict verify.Verdict, err error) error {
 }
 
 // verifySurvivingCluster ends a history without a recovery. The cluster must be healthy.
-func (e *engine) verifySurvivingCluster(ctx context.Context) (err error) {
+func (e *engine) verifySurvivingCluster(ctx context.Context) error {
 	h := e.history
 	healed := Healed{Cluster: e.cluster, Outage: h.provenLoss.outage(h.first, remains{}, h.removed), probes: h.recovery.probes}
-	if e.app == nil {
-		if err := e.awaitWrites(ctx, extraWrites, e.state); err != nil {
-			return err
-		}
-		if healed.Ledger, err = h.workload.Stop(ctx); err != nil {
-			return err
-		}
-	}
-	h.recovery.Restored = &RestoredCluster{Cluster: e.cluster}
-	return e.verifyHealed(ctx, healed)
-}
-
-// verifyHealed verifies a history whose cluster keeps its ID.
-func (e *engine) verifyHealed(ctx context.Context, healed Healed) error {
-	h := e.history
-	if e.app != nil {
-		return e.verified(e.app.verifyHealed(ctx, &h.runState, healed))
-	}
-	healed.base = h.base
-	return h.setVerdict(h.drill.VerifyHealed(ctx, healed))
+	return e.clients.verifySurviving(ctx, healed)
 }

@@ -45,9 +45,6 @@ func (e *engine) add(ctx context.Context, name string, before *scenario.State) e
 	if err != nil {
 		return err
 	}
-	if err := e.listenFor(ctx, []string{name}); err != nil {
-		return err
-	}
 	addition := harness.Addition{Seat: harness.Seat{Name: name}, Via: via, Learner: true}
 	var grown *harness.Cluster
 	err = e.change(ctx, before, func(ctx context.Context) (err error) {
@@ -79,7 +76,7 @@ func (e *engine) add(ctx context.Context, name string, before *scenario.State) e
 	if err != nil {
 		return err
 	}
-	e.followMembers()
+	e.clients.followMembers()
 	return await.Pause(ctx, flushDelay) // the next step may kill the member and copy its database
 }
 
@@ -127,7 +124,7 @@ func (e *engine) remove(ctx context.Context, name string, before *scenario.State
 	}
 	e.forget(name)
 	e.cluster = e.cluster.Without(name)
-	e.followMembers()
+	e.clients.followMembers()
 	if h.removed == nil || h.removed.member != m {
 		if err := e.discard(ctx, []harness.Disk{m.Disk()}); err != nil {
 			return err
@@ -137,10 +134,10 @@ func (e *engine) remove(ctx context.Context, name string, before *scenario.State
 }
 
 // checkMemberLists verifies every member's list after a step that has changed the members of a healthy cluster. The next change could
-// repair a wrong list. An application may add members of its own, so its cluster is only checked at the end.
+// repair a wrong list.
 func (e *engine) checkMemberLists(ctx context.Context, step scenario.Step) error {
 	changesMembers := step.Verb == scenario.Add || step.Verb == scenario.Remove
-	if !changesMembers || !e.state.Healthy() || e.app != nil {
+	if !changesMembers || !e.state.Healthy() {
 		return nil
 	}
 	// This variant commits nothing, and works during an alarm.

@@ -30,7 +30,7 @@ func (e *engine) settle(ctx context.Context, step scenario.Step, startedAt time.
 			return err
 		}
 	}
-	if err := e.checkMemberLists(ctx, step); err != nil {
+	if err := e.clients.afterAction(ctx, step, unsettled, catchingUp); err != nil {
 		return err
 	}
 	if step.Verb == scenario.MoveLeader {
@@ -111,12 +111,6 @@ func (e *engine) awaitReady(ctx context.Context, names []string) error {
 // awaitCatchUp is like awaitReady for members that may need a Raft snapshot. See Drill.nudge for the entries that it commits.
 func (e *engine) awaitCatchUp(ctx context.Context, names []string) error {
 	defer e.history.drill.nudge(ctx, e.members(e.state.InSync())...)()
-	if err := e.awaitReady(ctx, names); err != nil || e.app == nil || e.state.Quorum() != scenario.Kept {
-		return err
-	}
-	if err := e.awaitQuorum(ctx, e.state); err != nil {
-		return err
-	}
 	return e.awaitReady(ctx, names)
 }
 

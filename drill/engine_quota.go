@@ -6,11 +6,13 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/internal/act/request"
 	"github.com/etcd-drill/etcd-drill/internal/collect"
-	"github.com/etcd-drill/etcd-drill/internal/load"
 )
 
+// putFillerFunc puts a value of about the given size through the filling's client, which is connected to the named leader.
+type putFillerFunc func(ctx context.Context, filling request.Filling, leader string, bytes int) error
+
 // fillQuota writes through the leader until etcd raises the NOSPACE alarm. The other clients keep writing.
-func (e *engine) fillQuota(ctx context.Context) error {
+func (e *engine) fillQuota(ctx context.Context, put putFillerFunc) error {
 	leader, err := e.awaitLeader(ctx, e.state.Connected())
 	if err != nil {
 		return err
@@ -24,13 +26,8 @@ func (e *engine) fillQuota(ctx context.Context) error {
 		Client:     client,
 		QuotaBytes: e.drill.spec.QuotaBytes(),
 		Timeout:    e.drill.opts.ReadyWithin,
-		Put: func(ctx context.Context, bytes int) error {
-			return e.history.requests.Keys.PutFiller(ctx, load.Member{Name: leader, Client: client}, bytes)
-		},
 	}
-	if e.app != nil {
-		filling.Put = filling.PutUnrecorded
-	}
+	filling.Put = func(ctx context.Context, bytes int) error { return put(ctx, filling, leader, bytes) }
 	if err := filling.Run(ctx); err != nil {
 		return fmt.Errorf("fill the quota of %s: %w", leader, e.blameIfHung(ctx, err))
 	}

@@ -31,11 +31,6 @@ type namedBackup struct {
 // backUp saves a snapshot or copies a database. The file stays in the work directory until the run ends.
 func (e *engine) backUp(ctx context.Context, step scenario.Step) (err error) {
 	m := e.member(step.Target[0])
-	if e.app != nil && step.Verb == scenario.Backup {
-		if err := e.awaitApplied(ctx, m.Name()); err != nil {
-			return err
-		}
-	}
 	// The phases write a backup to a fixed path in the drill's directory, so each backup gets a directory of its own.
 	dir := filepath.Join(e.drill.run.WorkDir(), fmt.Sprintf("backup-%d", len(e.backups)+1))
 	d := e.history.drill.child(artifacts.Folder(dir), e.drill.events)
@@ -84,13 +79,10 @@ func (e *engine) recoverCluster(ctx context.Context, step scenario.Step) error {
 	e.filtered = nil
 	clear(e.injuries)
 	d.snapshots = h.backup.snapshots
-	switch {
-	case !step.Restores():
-		err = e.verifyHealed(ctx, rec.Healed())
-	case e.app != nil:
-		err = e.verified(e.app.verifyRestored(ctx, &h.runState, startedAt))
-	default:
-		err = h.setVerdict(h.verifyRestore(ctx))
+	if step.Restores() {
+		err = e.clients.verifyRestored(ctx, startedAt)
+	} else {
+		err = e.clients.verifyHealed(ctx, rec.Healed())
 	}
 	if h.verdict.Compared.Members > 0 && h.verdict.Loss.Unknown == "" {
 		recovered.Loss = new(h.verdict.Loss)
@@ -123,9 +115,7 @@ func (e *engine) replaceCluster(ctx context.Context, step scenario.Step) (err er
 	if err := d.events.Emit(EventObserved, ""); err != nil {
 		return err
 	}
-	if e.app != nil {
-		e.app.relay.Hold()
-	} else if rec.Ledger, err = h.workload.Stop(ctx); err != nil {
+	if err := e.clients.stopForRecovery(ctx); err != nil {
 		return err
 	}
 	if step.Restores() {
@@ -137,7 +127,7 @@ func (e *engine) replaceCluster(ctx context.Context, step scenario.Step) (err er
 	}
 	if step.Restores() {
 		e.lanes.beginRecovery(e.state.Members(), step.Target)
-		rec.Plan, err = e.planRestore(ctx, step)
+		rec.Plan, err = e.planRestore(step)
 	} else {
 		e.lanes.beginRecovery(nil, e.state.Members())
 		rec.Plan, err = d.PlanForce(rec.Down, step.Target[0])
@@ -173,14 +163,11 @@ func (e *engine) stopForRecovery(ctx context.Context, method recovery.Route) (er
 }
 
 // planRestore plans to restore the history's backup.
-func (e *engine) planRestore(ctx context.Context, step scenario.Step) (recovery.Plan, error) {
+func (e *engine) planRestore(step scenario.Step) (recovery.Plan, error) {
 	d := e.history.drill
 	rec := &e.history.recovery
 	rec.Down.Flushed = e.history.backup.flushed // a shutdown after the backup was taken does not affect it
 	if err := artifacts.WriteJSON(d.folder.Source(), rec.Source); err != nil {
-		return recovery.Plan{}, err
-	}
-	if err := e.listenFor(ctx, step.Target); err != nil {
 		return recovery.Plan{}, err
 	}
 	var seats []harness.Seat

@@ -6,7 +6,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/etcd-drill/etcd-drill/faults"
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/act/admin"
 	"github.com/etcd-drill/etcd-drill/internal/act/request"
@@ -34,7 +33,7 @@ func newSender(d *Drill, users request.Users) *request.Sender {
 // pauseWriters pauses the workload's writers until resumeWriters is called or the history ends.
 func (e *engine) pauseWriters(ctx context.Context) error {
 	h := e.history
-	if h.resumeWriters != nil || e.app != nil {
+	if h.resumeWriters != nil {
 		return nil
 	}
 	e.awaitFailoverForTarget(ctx)
@@ -74,19 +73,15 @@ func (e *engine) compareState(ctx context.Context) error {
 	return e.compareStateNow(ctx)
 }
 
-// compareOnRequest runs a compare step. With an application, it compares only the keys, because the application cannot be paused.
-func (e *engine) compareOnRequest(ctx context.Context) error {
+// compareOnRequest runs a compare step. compare is the comparison that the clients allow.
+func (e *engine) compareOnRequest(ctx context.Context, compare func(context.Context) error) error {
 	switch {
 	case e.state.ComparesLater():
 		return nil
 	case len(e.state.InSync()) == 0:
 		return errors.New("the step is impossible: every member that can reach a majority has a cut link, or a large delay or loss")
-	case e.app != nil:
-		return e.compareMembers(ctx)
 	}
-	e.awaitFailoverForTarget(ctx)
-	defer e.history.drill.pauseWrites()()
-	return e.compareStateNow(ctx)
+	return compare(ctx)
 }
 
 // compareStateNow implements compareState. No client may be writing, and at least one member must be in sync.
@@ -150,15 +145,6 @@ func (e *engine) fillLog(ctx context.Context, via *harness.Member) error {
 	d := e.history.drill
 	isConnected := len(without(e.state.Running(), e.state.InSync())) > 0
 	return request.FillLog(ctx, via, d.spec.MaxLogEntries(d.originalEtcd.Version), isConnected)
-}
-
-// provideTraffic gives a fault the Raft entries without which it has no effect, until stop is called.
-func (e *engine) provideTraffic(ctx context.Context, traits faults.Traits, via *harness.Member) (stop func()) {
-	h := e.history
-	if hasWriters := e.app == nil && h.resumeWriters == nil; hasWriters && traits.ComesBack {
-		return h.workload.running.Rush()
-	}
-	return tickFor(ctx, traits, []*harness.Member{via})
 }
 
 // requestDuration is about how long etcd takes to commit and apply one request.

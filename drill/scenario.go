@@ -48,9 +48,12 @@ func (s *scenarioRun) run(ctx context.Context) (err error) {
 	s.engine = newEngine(d, s.scenario.Zones)
 	if d.spec.App == nil {
 		err = s.engine.start(ctx)
-	} else if err = s.startCluster(ctx); err == nil {
-		defer s.engine.script.stop(ctx)
-		err = s.engine.script.start(ctx, s.engine.app)
+	} else {
+		var app *appClients
+		if app, err = s.startCluster(ctx); err == nil {
+			defer s.script.stop(ctx)
+			err = s.script.start(ctx, app)
+		}
 	}
 	if err != nil {
 		return err
@@ -67,14 +70,13 @@ func (s *scenarioRun) run(ctx context.Context) (err error) {
 }
 
 // startCluster starts the cluster for the application of Spec.App.
-func (s *scenarioRun) startCluster(ctx context.Context) error {
-	clients, cluster, err := s.drill.startBehindRelay(ctx)
+func (s *scenarioRun) startCluster(ctx context.Context) (*appClients, error) {
+	app, cluster, err := s.drill.startBehindRelay(ctx)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	s.engine.app = clients
-	s.engine.script = &s.script
-	return s.engine.adopt(ctx, cluster)
+	s.engine.clients = &scriptClients{applicationClients: applicationClients{engine: s.engine, app: app}, script: &s.script}
+	return app, s.engine.adopt(ctx, cluster)
 }
 
 // judge implements workflow. It also stores the scenario that repeats the run.
@@ -132,9 +134,7 @@ func (e *engine) describe(out *Report) error {
 	err := e.describeHistories(out)
 	out.Scenario.Steps = append(out.Scenario.Steps, e.story...)
 	out.Scenario.MemberChanges = e.lanes.changes
-	if e.app != nil {
-		withoutWorkload(out)
-	}
+	e.clients.describe(out)
 	if len(e.story) > 0 {
 		out.Outage = &verify.Outage{} // faults were injected, but none has cost quorum unless a recovery says so
 	}

@@ -1,0 +1,136 @@
+package drill
+
+import (
+	"context"
+	"time"
+
+	"github.com/etcd-drill/etcd-drill/faults"
+	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/act/admin"
+	"github.com/etcd-drill/etcd-drill/internal/act/request"
+	"github.com/etcd-drill/etcd-drill/internal/load"
+	"github.com/etcd-drill/etcd-drill/internal/scenario"
+	"github.com/etcd-drill/etcd-drill/internal/spec"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+	"github.com/etcd-drill/etcd-drill/recovery"
+)
+
+// workloadClients implements clients with the workload. Each history has a workload and a ledger of its own.
+type workloadClients struct{ engine *engine }
+
+func (workloadClients) required(s Spec) verify.Required {
+	return spec.RequiredForHistory(s, recovery.Plan{})
+}
+
+func (w workloadClients) startHistory(ctx context.Context) error {
+	e := w.engine
+	if isRecovered := len(e.histories) > 1; isRecovered {
+		if err := e.readBase(ctx); err != nil {
+			return err
+		}
+		return e.startWriting(ctx)
+	}
+	if d := e.history.drill; d.spec.Auth {
+		if err := admin.MakeUsers(ctx, e.cluster, d.root); err != nil {
+			return err
+		}
+	}
+	return e.history.startWorkload(ctx, e.cluster)
+}
+
+func (workloadClients) beforeStep(context.Context, scenario.Step) error { return nil }
+
+func (w workloadClients) beforeAction(ctx context.Context, step scenario.Step) error {
+	e := w.engine
+	if step.PausesWriters() {
+		if err := e.pauseWriters(ctx); err != nil {
+			return err
+		}
+	}
+	if step.Disrupts() && e.history.resumeWriters != nil {
+		e.step().Unobserved = !e.step().Final
+	}
+	return nil
+}
+
+func (w workloadClients) actions(ctx context.Context, step scenario.Step, before *scenario.State) actions {
+	e := w.engine
+	return actions{
+		scenario.Writes:    func() error { return w.write(ctx, step, before) },
+		scenario.FillQuota: func() error { return e.fillQuota(ctx, w.putFiller) },
+		scenario.Compare:   func() error { return e.compareOnRequest(ctx, w.compare) },
+	}
+}
+
+// write runs a writes step.
+func (w workloadClients) write(ctx context.Context, step scenario.Step, before *scenario.State) error {
+	if step.PausesWriters() { // beforeAction has done that
+		return nil
+	}
+	return w.engine.awaitWrites(ctx, step.Writes, before)
+}
+
+// putFiller records the put in the ledger.
+func (w workloadClients) putFiller(ctx context.Context, filling request.Filling, leader string, bytes int) error {
+	return w.engine.history.requests.Keys.PutFiller(ctx, load.Member{Name: leader, Client: filling.Client}, bytes)
+}
+
+// compare pauses the writers, and compares all state of the members.
+func (w workloadClients) compare(ctx context.Context) error {
+	e := w.engine
+	e.awaitFailoverForTarget(ctx)
+	defer e.history.drill.pauseWrites()()
+	return e.compareStateNow(ctx)
+}
+
+func (w workloadClients) provideTraffic(ctx context.Context, traits faults.Traits, via *harness.Member) (stop func()) {
+	if h := w.engine.history; h.resumeWriters == nil && traits.ComesBack {
+		return h.workload.running.Rush()
+	}
+	return tickFor(ctx, traits, []*harness.Member{via})
+}
+
+func (w workloadClients) followMembers() { w.engine.history.workload.Follow(w.engine.cluster) }
+
+func (w workloadClients) afterAction(ctx context.Context, step scenario.Step, _ *scenario.State, _ []string) error {
+	return w.engine.checkMemberLists(ctx, step)
+}
+
+func (w workloadClients) stopForRecovery(ctx context.Context) (err error) {
+	h := w.engine.history
+	h.recovery.Ledger, err = h.workload.Stop(ctx)
+	return err
+}
+
+func (w workloadClients) verifyRestored(ctx context.Context, _ time.Time) error {
+	h := w.engine.history
+	return h.setVerdict(h.verifyRestore(ctx))
+}
+
+func (w workloadClients) verifyHealed(ctx context.Context, healed Healed) error {
+	h := w.engine.history
+	healed.base = h.base
+	return h.setVerdict(h.drill.VerifyHealed(ctx, healed))
+}
+
+func (w workloadClients) verifySurviving(ctx context.Context, healed Healed) (err error) {
+	e := w.engine
+	if err := e.awaitWrites(ctx, extraWrites, e.state); err != nil {
+		return err
+	}
+	if healed.Ledger, err = e.history.workload.Stop(ctx); err != nil {
+		return err
+	}
+	e.history.recovery.Restored = &RestoredCluster{Cluster: e.cluster}
+	return w.verifyHealed(ctx, healed)
+}
+
+func (workloadClients) verifyNotServing(h *scenarioHistory) verifyFunc { return h.verifyRestore }
+
+func (workloadClients) finalStep() string { return "heal, verify and crash-test the cluster" }
+
+func (w workloadClients) finish(ctx context.Context) error {
+	return w.engine.history.runCrashTest(ctx, generatedData)
+}
+
+func (workloadClients) describe(*Report) {}
