@@ -28,6 +28,8 @@ type fixture struct {
 	unobserved *injection
 }
 
+var _ application.Fixture[*Outage] = (*fixture)(nil)
+
 // errNoOutage means that a step needs a fault that has not been injected.
 var errNoOutage = fmt.Errorf("%w: the cluster is running. Call Inject first", ErrUsage)
 

@@ -60,15 +60,6 @@ func (c *conversation) end(code int, unreported error) {
 	}
 }
 
-// servedCluster is the result of Drill.StartForApplication, whose type does not list these methods.
-type servedCluster interface {
-	protocol.Cluster
-	SetTitle(title string)
-	CertificateFiles() (ca, cert, key string, err error)
-	AdviseFlags()
-	Finish(ctx context.Context, stepErr error) (drill.Report, error)
-}
-
 // errParentExited ends a run whose input is still open, for example in a process that the test has forked.
 var errParentExited = errors.New("the process that started etcd-drill has exited")
 
@@ -106,7 +97,7 @@ func (r *rehearseCommand) serveCaller(ctx context.Context, flags *pflag.FlagSet,
 	if err != nil {
 		return errors.Join(withCancellation(ctx, err), d.Close(ctx))
 	}
-	cluster := started.(servedCluster)
+	cluster := started.(application.Fixture[*drill.Outage])
 	cluster.SetTitle("steps from an application's test")
 	cluster.AdviseFlags()
 	first := protocol.Response{User: d.Root().User, Password: d.Root().Password}

@@ -30,19 +30,8 @@ type Cluster struct {
 	result *drill.Report // nil before the scenario has ended
 }
 
-// fixture is the result of Drill.StartForApplication, whose type does not list the newer methods.
-type fixture interface {
-	application.Cluster
-	SetTitle(title string)
-	Endpoint(member string) (string, error)
-	CertificateFiles() (ca, cert, key string, err error)
-	Disconnect(members []string) error
-	LastOutage(ctx context.Context) (*drill.Outage, error)
-	StartWorkload(ctx context.Context, keys int) error
-	Do(ctx context.Context, step string) (members []string, err error)
-	Finish(ctx context.Context, stepErr error) (drill.Report, error)
-	Abandon(ctx context.Context) error
-}
+// fixture is the result of Drill.StartForApplication.
+type fixture = application.Fixture[*drill.Outage]
 
 // Start starts a cluster, and removes it when the test ends. The environment variables are the same as for Run, but the members cannot run
 // on Kubernetes.

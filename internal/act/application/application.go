@@ -29,6 +29,23 @@ type Cluster interface {
 	Restore(ctx context.Context, backup recovery.Source, bump bool) (Recovery, error)
 }
 
+// Fixture has all methods of the Cluster that Drill.StartForApplication returns. That released signature cannot list the newer ones. Outage
+// is *drill.Outage, which this package cannot import.
+type Fixture[Outage any] interface {
+	Cluster
+	SetTitle(title string)
+	AdviseFlags()
+	Endpoint(member string) (string, error)
+	Endpoints() map[string]string
+	CertificateFiles() (ca, cert, key string, err error)
+	Disconnect(members []string) error
+	LastOutage(ctx context.Context) (Outage, error)
+	StartWorkload(ctx context.Context, keys int) error
+	Do(ctx context.Context, step string) (members []string, err error)
+	Finish(ctx context.Context, stepErr error) (report.Report, error)
+	Abandon(ctx context.Context) error
+}
+
 // Recovery describes a cluster that was verified after an outage, and found intact.
 type Recovery struct {
 	Verdict verify.Verdict
