@@ -54,10 +54,10 @@ func TestPassedRequiresEvidence(t *testing.T) {
 			}
 			t.Run("without a field", func(t *testing.T) {
 				for _, f := range append(histories, artifacts.Folder(dir)) {
-					removeEachField(t, dir, f)
+					removeEachField(t, dir, f, name == "rehearsal" || etcdtest.TestsAll())
 				}
 				if name == "rehearsal" { // the crash test is the same in every workflow
-					removeEachField(t, dir, artifacts.Folder(dir).CrashTest())
+					removeEachField(t, dir, artifacts.Folder(dir).CrashTest(), etcdtest.TestsAll())
 				}
 			})
 			t.Run("without a file", func(t *testing.T) { removeEachFile(t, dir) })
@@ -83,19 +83,20 @@ func (c collector) String() string {
 	return strings.TrimSuffix(fmt.Sprintf("%s in history %d", c.name, c.history), " in history 0")
 }
 
-// isTestedIn reports whether the named workflow is repeated with this collector failing.
+// isTestedIn reports whether the named workflow is repeated with this collector failing. Each repetition takes seconds, so CI fails a
+// collector that most workflows share only in the rehearsal.
 func (c collector) isTestedIn(workflow string) bool {
+	isShared := slices.Contains([]string{"backup tools", "own check", "states", "versions"}, c.name)
 	switch {
 	case c.history > 0:
-		return testsAll() || c == collector{name: "members", history: 1}
+		return etcdtest.TestsAll() || c == collector{name: "members", history: 1}
 	case workflow == "application restore" && slices.Contains([]string{"keys before the fault", "application"}, c.name):
 		return false // the same as after a restart, which is faster
+	case isShared && workflow != "rehearsal":
+		return etcdtest.TestsAll()
 	}
 	return workflow == "rehearsal" || !slices.Contains([]string{"base", "probes", "compaction"}, c.name)
 }
-
-// testsAll reports whether `make test-all` runs the test. It then tries every collector and every nested field of a scenario's histories.
-func testsAll() bool { return os.Getenv("TEST_ALL") != "" }
 
 // historiesOf returns the directories of the histories that a scenario has started.
 func historiesOf(dir string) (histories []artifacts.Folder) {
@@ -234,8 +235,9 @@ func decode(t *testing.T, text []byte) (document any) {
 }
 
 // removeEachField removes each field and list item in turn from the evidence in f, which belongs to the run in dir. It also stores the
-// evidence anew without each decisive field, as a run would that failed to record the field.
-func removeEachField(t *testing.T, dir string, f artifacts.Folder) {
+// evidence anew without each decisive field, as a run would that failed to record the field. Unless nested is set, it removes
+// only the top-level fields.
+func removeEachField(t *testing.T, dir string, f artifacts.Folder, nested bool) {
 	for path, typ := range map[string]reflect.Type{
 		f.Evidence():    reflect.TypeFor[verify.Evidence](),
 		f.Interrupted(): reflect.TypeFor[[]verify.Interruption](),
@@ -245,7 +247,7 @@ func removeEachField(t *testing.T, dir string, f artifacts.Folder) {
 			continue
 		}
 		for _, r := range removals(decode(t, must(original, err)(t)), typ, "") {
-			if isHistory := strings.Contains(filepath.Base(string(f)), "history"); isHistory && r.isNested() && !testsAll() {
+			if r.isNested() && !nested {
 				continue
 			}
 			if err := artifacts.WriteJSON(path, r.rest); err != nil {

@@ -377,14 +377,18 @@ func simulate(t *testing.T, seed uint64, policy backupdir.Policy, hours int) map
 	return s.seen
 }
 
-// TestYearOfHourlyJobs runs one seed, or as many as $BACKUP_SEEDS specifies.
+// TestYearOfHourlyJobs runs one seed, or as many as $BACKUP_SEEDS specifies. CI stops after the first quarter.
 func TestYearOfHourlyJobs(t *testing.T) {
 	etcdtest.SkipIfShort(t)
 	seeds, _ := strconv.ParseUint(os.Getenv("BACKUP_SEEDS"), 10, 64) // 0 if it is not set
+	days := 365
+	if seeds == 0 && !etcdtest.TestsAll() {
+		days /= 4
+	}
 	seen := map[string]int{}
 	for seed := range max(seeds, 1) {
 		t.Run(fmt.Sprint("seed ", seed+1), func(t *testing.T) {
-			for situation, count := range simulate(t, seed+1, backupdir.Policy{Last: 3, Daily: 2}, 365*24) {
+			for situation, count := range simulate(t, seed+1, backupdir.Policy{Last: 3, Daily: 2}, days*24) {
 				seen[situation] += count
 			}
 		})

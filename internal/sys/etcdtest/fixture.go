@@ -130,9 +130,12 @@ func Golden(t testing.TB, name string, update bool, lines ...string) {
 	}
 }
 
+// TestsAll reports whether `make test-all` runs the test, which then tries its slow variants too.
+func TestsAll() bool { return os.Getenv("TEST_ALL") != "" }
+
 // RunsLive reports whether a test with a fixture should also run on the files of a live etcd, whose pages differ from run to run. That is
 // the case if TEST_ALL or E2E_SEEDS is set.
-func RunsLive() bool { return os.Getenv("TEST_ALL") != "" || os.Getenv("E2E_SEEDS") != "" }
+func RunsLive() bool { return TestsAll() || os.Getenv("E2E_SEEDS") != "" }
 
 // Seeds returns the range that E2E_SEEDS selects, as one number or as FIRST-LAST. The default is 1-20.
 func Seeds(t testing.TB) (first, last uint64) {
