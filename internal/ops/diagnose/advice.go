@@ -175,9 +175,14 @@ func (c cluster) bringBack() (string, []Step) {
 	missing := c.members.in(Down, Silent, Stopped, Hung)
 	local := c.members.local()
 	summary := c.describeMissing(missing)
-	steps := c.offerArchive()
+	var restart []Step
 	if local.is(Stopped, Hung) {
-		steps = append(steps, c.restartSteps()...)
+		restart = c.restartSteps()
+	}
+	archive := c.offerArchive()
+	steps := slices.Concat(archive, restart) // a restart can change the files that a restore needs
+	if isOptional := len(archive) > 0 && archive[0].Alternative; isOptional {
+		steps = slices.Concat(restart, archive)
 	}
 	unseen := missing.in(Down, Silent)
 	if len(unseen) == 0 {
