@@ -49,7 +49,7 @@ func (l *Load) Measure(ctx context.Context) *Meter {
 		m.wg.Go(func() { m.followLeader(ctx, c) })
 	}
 	m.wg.Go(func() { m.standBy(ctx) })
-	m.awaitLeader(ctx)
+	m.awaitLeader(ctx, Patience) // without the first leader, the first election would not count
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.measured.From = time.Now().UTC()
@@ -79,7 +79,7 @@ func (m *Meter) AwaitAvailable(ctx context.Context, timeout time.Duration) bool 
 
 // Stop ends the measurement and returns it. Call it once.
 func (m *Meter) Stop(ctx context.Context) ledger.Measurement {
-	m.awaitLeader(ctx)
+	m.awaitLeader(ctx, leaderPatience)
 	end := time.Now().UTC()
 	m.cancel()
 	m.wg.Wait()
@@ -208,9 +208,9 @@ func (m *Meter) recordLeader(member string, term uint64, previous role) role {
 	return previous
 }
 
-// awaitLeader waits briefly until the leader of the latest term in which a write was acknowledged is known.
-func (m *Meter) awaitLeader(ctx context.Context) {
-	condition := await.Condition{Name: "the leader", Interval: 2 * time.Millisecond, Timeout: leaderPatience}
+// awaitLeader waits until the leader of the latest term in which a write was acknowledged is known.
+func (m *Meter) awaitLeader(ctx context.Context, timeout time.Duration) {
+	condition := await.Condition{Name: "the leader", Interval: 2 * time.Millisecond, Timeout: timeout}
 	_ = await.Until(ctx, condition, func(context.Context) error { // the measurement then lacks that leader
 		m.mu.Lock()
 		defer m.mu.Unlock()
