@@ -15,7 +15,7 @@ import (
 var checkLine = regexp.MustCompile("(?m)^\\|.*\\| `(.*etcd-drill check .*)` \\|$")
 
 var _ = Describe("docs/backup-formats.md", Label("cli", "etcd"), func() {
-	It("has a working check command for each backup tool", func(ctx SpecContext) {
+	It("has a working check command for each backup tool", Label("full"), func(ctx SpecContext) {
 		u := processUser()
 		good := must(os.ReadFile(kubernetesBackup))
 		truncated := good[:len(good)/2]

@@ -17,7 +17,7 @@ import (
 )
 
 var _ = Describe("backup on a member's host", Label("cli", "etcd"), func() {
-	It("leaves the member its disk space for 30 jobs, and recovers from a shortage by itself", func(ctx SpecContext) {
+	It("leaves the member its disk space for 30 jobs, and recovers from a shortage by itself", Label("full"), func(ctx SpecContext) {
 		a := newOwnCluster(ctx, "http", "a")[0]
 		mountOrSkip("tmpfs", a.home, "tmpfs", "size=950m,mode=700")
 		a.start()
@@ -82,7 +82,7 @@ var _ = Describe("backup on a member's host", Label("cli", "etcd"), func() {
 		must(client.Put(ctx, "small", "value"))
 	})
 
-	It("recognizes its member under a new host name, but not a different member with the same ID and data", func(ctx SpecContext) {
+	It("recognizes its member under a new host name, but not a different member with the same ID and data", Label("full"), func(ctx SpecContext) {
 		if exec.Command("unshare", "--uts", "true").Run() != nil {
 			Skip("only root can change the host name")
 		}

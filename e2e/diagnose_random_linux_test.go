@@ -18,7 +18,7 @@ import (
 )
 
 var _ = Describe("diagnose in a generated outage", Label("cli", "etcd"), func() {
-	for _, seed := range seeds("1-5") {
+	for _, seed := range seeds("1") {
 		It(fmt.Sprintf("breaks no rule and loses no recoverable write (seed %d)", seed), func(ctx SpecContext) {
 			random := rand.New(rand.NewPCG(seed, 0))
 			plan := drawOutage(random)

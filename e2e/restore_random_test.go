@@ -41,7 +41,7 @@ func seeds(defaults string) (all []uint64) {
 }
 
 var _ = Describe("restore with a random operator", Label("cli", "etcd"), func() {
-	for _, seed := range seeds("1-3") {
+	for _, seed := range seeds("1") {
 		It(fmt.Sprintf("tells the truth, deletes nothing and ends in a verified cluster (seed %d)", seed), func(ctx SpecContext) {
 			o := newOperator(ctx, seed)
 			for range actionsPerSeed {

@@ -204,7 +204,7 @@ exec "$real" "$@"
 		Expect(p.report().Scenario.Recoveries()).To(HaveLen(2))
 	})
 
-	It("names every member of a partition that costs quorum", func(ctx SpecContext) {
+	It("names every member of a partition that costs quorum", Label("full"), func(ctx SpecContext) {
 		u := newUser()
 		path := u.put("a.yaml", []byte("steps: [partition: all]"))
 		requireFaultsOf(ctx, path)

@@ -30,7 +30,7 @@ var _ = Describe("a stalled disk", Label("etcd", "disaster:disk-stalled", "size:
 		Entry("while the cluster starts", Label("full"), startOf("m1", 1, 1)),
 		Entry("while alarms are raised and leadership is transferred", Label("full"), string(drill.EventReady)),
 		Entry("during the workload", Label("full"), string(drill.EventLoading)),
-		Entry("during the backup", string(drill.EventSaving)),
+		Entry("during the backup", Label("full"), string(drill.EventSaving)),
 		Entry("while quorum is lost", Label("full"), string(drill.EventStruck)),
 		Entry("while the survivor stops", Label("full"), string(drill.EventStopping)),
 		Entry("during the restore", creationOf("m1", 2)),

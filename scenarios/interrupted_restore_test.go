@@ -55,7 +55,7 @@ var _ = Describe("an interrupted restore", Label("etcd", "disaster:interrupted-r
 		Entry("when the power is lost", Label("size:3", "full"), "lose-power"),
 	)
 
-	It("leaves no unsafe state with --force-new-cluster", Label("size:3"), func(ctx SpecContext) {
+	It("leaves no unsafe state with --force-new-cluster", Label("size:3", "full"), func(ctx SpecContext) {
 		s := drill.Spec{Interrupt: spec.InterruptRestore, Members: 3, Fault: "kill", Route: recovery.RouteForce, Lose: faults.Quorum}
 		Expect(runInterrupted(ctx, s)).To(BeIntact())
 	})
