@@ -82,7 +82,7 @@ var _ = Describe("backup on a member's host", Label("cli", "etcd"), func() {
 		must(client.Put(ctx, "small", "value"))
 	})
 
-	It("recognizes its member under a new host name, but not a different member with the same ID and data", Label("full"), func(ctx SpecContext) {
+	It("recognizes its member under a new host name, but not another with the same ID and data", Label("full"), func(ctx SpecContext) {
 		if exec.Command("unshare", "--uts", "true").Run() != nil {
 			Skip("only root can change the host name")
 		}
