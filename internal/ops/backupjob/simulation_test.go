@@ -394,6 +394,9 @@ func TestYearOfHourlyJobs(t *testing.T) {
 		})
 	}
 	t.Log(seen)
+	if days < 365 { // too short for the rarest situations
+		return
+	}
 	for _, situation := range []string{
 		"made room", "room only to save", "no room", "killed", "clock went back", "restore", "first failed", "before the largest drop",
 		"new host name", "new host name after a restart", "left alone", "wiped after an unverified snapshot",
