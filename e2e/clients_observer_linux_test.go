@@ -61,6 +61,7 @@ func (o *outsideObserver) put(ctx context.Context, client *http.Client, url stri
 	if err != nil {
 		return
 	}
+	sent := time.Now()
 	response, err := client.Do(request)
 	if err != nil {
 		return
@@ -69,8 +70,20 @@ func (o *outsideObserver) put(ctx context.Context, client *http.Client, url stri
 	if _, err := io.Copy(io.Discard, response.Body); err == nil && response.StatusCode == http.StatusOK {
 		o.mu.Lock()
 		defer o.mu.Unlock()
-		o.acknowledged = append(o.acknowledged, time.Now())
+		if !o.isLeftOver(sent) {
+			o.acknowledged = append(o.acknowledged, time.Now())
+		}
 	}
+}
+
+// isLeftOver reports whether a put that has just been acknowledged was already under way when the cluster fell silent. A member that is
+// resumed acknowledges such a put even without quorum.
+func (o *outsideObserver) isLeftOver(sent time.Time) bool {
+	if len(o.acknowledged) == 0 {
+		return false
+	}
+	silentSince := o.acknowledged[len(o.acknowledged)-1]
+	return time.Since(silentSince) > 500*time.Millisecond && sent.Before(silentSince.Add(100*time.Millisecond))
 }
 
 var listenClientURL = regexp.MustCompile(`--listen-client-urls[=\x00](http://127\.[\d.]+:\d+)`)

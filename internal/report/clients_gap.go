@@ -21,6 +21,8 @@ type Gap struct {
 const (
 	// writeSpacing is an upper bound on the usual time between two acknowledged puts of a healthy cluster.
 	writeSpacing = 100 * time.Millisecond
+	// heldBackAfter is the delay from which a fault may have held back an acknowledgment.
+	heldBackAfter = 500 * time.Millisecond
 	// stalledAfter is the time without an acknowledged put after which writes are failing, even if no fault explains that.
 	stalledAfter = time.Second
 )
@@ -28,10 +30,11 @@ const (
 // workloadLog has the times at which the cluster served one workload. A gap lies between two consecutive bounds, and has the index of the
 // second.
 type workloadLog struct {
-	ledger.Measurement         // Excluded is sorted by its start
-	bounds             []int64 // the start, each acknowledged put and the end, in Unix nanoseconds and in order
-	servedAfter        []int64 // for each disruption, the first acknowledgment of a put that was sent after it, or else the end
-	unfinished         []int   // the gaps whose end the workload did not see
+	ledger.Measurement                 // Excluded is sorted by its start
+	bounds             []int64         // the start, each acknowledged put and the end, in Unix nanoseconds and in order
+	servedAfter        []int64         // for each disruption, the first acknowledgment of a put that was sent after it, or else the end
+	delayed            []ledger.Period // the puts that were acknowledged long after a fault had overtaken them; finish adds them to bounds
+	unfinished         []int           // the gaps whose end the workload did not see
 }
 
 func newWorkloadLog(m ledger.Measurement) workloadLog {
@@ -46,10 +49,30 @@ func newWorkloadLog(m ledger.Measurement) workloadLog {
 // addServed adds an acknowledged put.
 func (w *workloadLog) addServed(e ledger.Entry) {
 	returned := e.Return.UnixNano()
-	w.bounds = append(w.bounds, returned)
+	isOvertaken := false
 	for i, disruption := range w.Disruptions {
 		if e.Call.After(disruption.To) {
 			w.servedAfter[i] = min(w.servedAfter[i], returned)
+		} else if e.Return.After(disruption.From) {
+			isOvertaken = true
+		}
+	}
+	if isOvertaken && e.Return.Sub(e.Call) > heldBackAfter {
+		w.delayed = append(w.delayed, ledger.Period{From: e.Call, To: e.Return})
+	} else {
+		w.bounds = append(w.bounds, returned)
+	}
+}
+
+// addDelayed adds the delayed puts to the sorted bounds, unless one was sent before the gap that it would end. etcd may have committed such
+// a put before the fault, and a member that is resumed or reconnected then acknowledges it although the cluster accepts no writes yet.
+func (w *workloadLog) addDelayed() {
+	slices.SortFunc(w.delayed, func(a, b ledger.Period) int { return a.To.Compare(b.To) })
+	for _, put := range w.delayed {
+		i, _ := slices.BinarySearch(w.bounds, put.To.UnixNano())
+		gapStart := time.Unix(0, w.bounds[max(i-1, 0)])
+		if isHeldBack := put.From.Sub(gapStart) < writeSpacing && put.To.Sub(gapStart) > heldBackAfter; !isHeldBack {
+			w.bounds = slices.Insert(w.bounds, i, put.To.UnixNano())
 		}
 	}
 }
@@ -57,6 +80,7 @@ func (w *workloadLog) addServed(e ledger.Entry) {
 // finish follows the last call of addServed.
 func (w *workloadLog) finish() {
 	slices.Sort(w.bounds)
+	w.addDelayed()
 	blindFrom := []time.Time{w.To} // the times from which the workload could not see whether the cluster accepted writes
 	for _, excluded := range w.Excluded {
 		blindFrom = append(blindFrom, excluded.From)

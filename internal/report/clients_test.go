@@ -66,12 +66,15 @@ func TestLongestGap(t *testing.T) {
 	}{
 		"no member is reachable":          {want: 3 * time.Second},
 		"a standby write ends it":         {during: []ledger.Entry{standby}, want: 2 * time.Second},
+		"a put from before it does not":   {during: []ledger.Entry{putAt(2.01, 4, ledger.Acknowledged, "")}, want: 3 * time.Second},
+		"a slow put during it ends it":    {during: []ledger.Entry{putAt(2.3, 4, ledger.Acknowledged, "")}, want: 2 * time.Second},
 		"a delete does not end it":        {during: []ledger.Entry{deleted}, want: 3 * time.Second},
 		"a stuck client does not extend":  {during: []ledger.Entry{putAt(1, 9, ledger.Unknown, "timeout")}, want: 3 * time.Second},
 		"overlapping pauses count once":   {excluded: []ledger.Period{periodAt(3.5, 4.5), periodAt(3, 4)}, want: 1500 * time.Millisecond},
 		"a pause that began before a gap": {excluded: []ledger.Period{periodAt(1, 4), periodAt(2, 3)}, want: time.Second},
 	} {
-		r := failover(ledger.Measurement{Excluded: c.excluded}, servedBetween(5, 9.9), c.during, servedBetween(.125, 2))
+		m := ledger.Measurement{Excluded: c.excluded, Disruptions: []ledger.Period{periodAt(2, 2.5)}}
+		r := failover(m, servedBetween(5, 9.9), c.during, servedBetween(.125, 2))
 		if got := r.Clients.LongestGap; got.Duration != c.want {
 			t.Errorf("%s: got %+v, want %s", name, got, c.want)
 		}
