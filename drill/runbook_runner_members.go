@@ -111,7 +111,8 @@ func (r *runbookRunner) recordMembers(statuses []verify.MemberStatus) {
 		for _, line := range runbookLines {
 			mentioned := slices.IndexFunc(r.handover.Members, func(m userscript.Member) bool { return mentionsAddress(line, m) })
 			mentionsNoMember := mentioned < 0
-			if mentioned == i || mentionsNoMember && (hasFailed || isEmpty || status.Fault != "") {
+			isSuspect := hasFailed || isEmpty || status.Fault != ""
+			if mentioned == i || mentionsNoMember && isSuspect {
 				status.Log = append(status.Log, line)
 			}
 		}

@@ -190,9 +190,10 @@ func (m *Meter) recordLeader(member string, term uint64, previous role) role {
 	leaders := m.measured.Leaders
 	last := len(leaders) - 1
 	isNewTerm := term > m.highestTerm
+	lacksTerm := last >= 0 && member == leaders[last].Member && leaders[last].Term == 0
 	switch {
 	case previous == recordedLeader && member == leaders[last].Member:
-	case previous == unknownRole && last >= 0 && member == leaders[last].Member && leaders[last].Term == 0:
+	case previous == unknownRole && lacksTerm:
 	case last < 0 || isNewTerm || previous == follower:
 		m.measured.Leaders = append(leaders, ledger.Leadership{Member: member, Period: ledger.Period{From: now}})
 		last++

@@ -27,8 +27,9 @@ func (l *Load) limitWrite(ctx context.Context, target int, isConnected func() bo
 	sentAt := l.clock()
 	ctx, cancel := context.WithTimeout(ctx, Patience)
 	ctx, abandon := context.WithCancelCause(ctx)
+	mayBeSlow := func() bool { return l.latestServedCalls[target].Load() < sentAt && isConnected() }
 	timer := time.AfterFunc(l.options.RequestTimeout, func() {
-		for ctx.Err() == nil && l.latestServedCalls[target].Load() < sentAt && isConnected() && !l.pace.isPaused() {
+		for ctx.Err() == nil && mayBeSlow() && !l.pace.isPaused() {
 			await.Sleep(ctx, standbyInterval)
 		}
 		abandon(errAbandoned)

@@ -92,7 +92,10 @@ func (w *workloadLog) finish() {
 	}
 	for _, at := range blindFrom {
 		gap, _ := slices.BinarySearch(w.bounds, at.UnixNano())
-		if gap > 0 && gap < len(w.bounds) && (w.isDisruptedAt(at) || w.counted(w.bounds[gap-1], at.UnixNano()) >= stalledAfter) {
+		if isMeasured := gap > 0 && gap < len(w.bounds); !isMeasured {
+			continue
+		}
+		if w.isDisruptedAt(at) || w.counted(w.bounds[gap-1], at.UnixNano()) >= stalledAfter {
 			w.unfinished = append(w.unfinished, gap)
 		}
 	}

@@ -48,7 +48,7 @@ func (r Report) ordinaryFacts() []fact {
 // ordinaryNotes says why the ordinary client's failures can differ from the gap, if the result shows that they do.
 func (r Report) ordinaryNotes() []string {
 	c := r.Clients
-	if c == nil || c.Ordinary == nil || len(c.Ordinary.Failures) == 0 || !r.showsGap() {
+	if hasFailures := c != nil && c.Ordinary != nil && len(c.Ordinary.Failures) > 0; !hasFailures || !r.showsGap() {
 		return nil
 	}
 	if (longestOf(c.Ordinary.Failures).Length() - c.LongestGap.Duration).Abs() < time.Second {

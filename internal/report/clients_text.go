@@ -132,7 +132,8 @@ func (r Report) gapOfStep(i int) (longest Gap) {
 
 // gapMisses reports whether a gap that began with a step has made the run miss a target.
 func (r Report) gapMisses(i int, target Target) bool {
-	return target.Name == TargetRTO && target.result() == Failed && r.timesGap() && int64(r.gapOfStep(i).Duration) > target.Wanted
+	isMissedByGap := target.Name == TargetRTO && target.result() == Failed && r.timesGap()
+	return isMissedByGap && int64(r.gapOfStep(i).Duration) > target.Wanted
 }
 
 // clientFacts returns the figures of the run, or the reason why a run that could have some has none.

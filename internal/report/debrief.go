@@ -72,7 +72,8 @@ func (r Report) hazards() []verify.Finding {
 	return slices.DeleteFunc(slices.Clone(r.Verdict.Hazards), func(f verify.Finding) bool {
 		problem, _, _ := strings.Cut(f.Text, ". ")
 		isNewerBackup := r.Runbook.Better != nil && strings.HasPrefix(f.Text, r.Runbook.Better.Name)
-		return isNewerBackup && explainsLoss || f.Text == verify.MovedToEtcdutl && r.answerContains(problem)
+		repeatsAnswer := f.Text == verify.MovedToEtcdutl && r.answerContains(problem)
+		return isNewerBackup && explainsLoss || repeatsAnswer
 	})
 }
 

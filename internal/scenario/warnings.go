@@ -128,7 +128,8 @@ func (s Scenario) predict(run Run, random *rand.Rand) ([]warning, bool) {
 
 // mayChangeApplication reports whether a step calls the application's script with change, or with a word of the user's own.
 func mayChangeApplication(step Step) bool {
-	return step.Writes > 0 || step.Verb == App && step.Call != "check" && step.Call != "outage"
+	onlyObserves := step.Call == "check" || step.Call == "outage"
+	return step.Writes > 0 || step.Verb == App && !onlyObserves
 }
 
 // checkHeal warns if a heal has no effect, because the only members that are down have lost their data.

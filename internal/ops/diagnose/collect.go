@@ -145,7 +145,7 @@ func (f *Facts) addRevisions(ctx context.Context, o Options) {
 		if m.Local && m.running && r.Err != nil {
 			r = f.ownResponse()
 		}
-		if r.Err == nil && r.PeerURL != "" && !m.responds() && !m.needsLogin {
+		if answersPeers := r.Err == nil && r.PeerURL != ""; answersPeers && !m.responds() && !m.needsLogin {
 			waiting = append(waiting, r)
 		}
 	}

@@ -62,7 +62,8 @@ func (c *cluster) addHost() {
 			m.Revision = h.Data.Holds.Revision
 		}
 		answersPeers := own.Err == nil && viewOf(own).agrees(c.view)
-		if m.is(Hung) && answersPeers && (c.hasMoved() || !c.members.hasQuorum()) { // it serves clients once it has a leader
+		lacksLeader := func() bool { return c.hasMoved() || !c.members.hasQuorum() }
+		if m.is(Hung) && answersPeers && lacksLeader() { // it serves clients once it has a leader
 			m.State = NoQuorum
 			m.Revision = own.Revision
 			m.running = true

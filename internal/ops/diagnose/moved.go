@@ -71,7 +71,9 @@ func (c *cluster) markMoved() {
 	for i := range c.members {
 		m := &c.members[i]
 		r := c.responseAt(c.configuredURLs(*m))
-		if !m.Local && m.is(Down, Silent) && r.Err == nil && viewOf(r).agrees(c.view) && !isWaiting(r) {
+		isMissing := !m.Local && m.is(Down, Silent)
+		isInCluster := func() bool { return r.Err == nil && viewOf(r).agrees(c.view) && !isWaiting(r) }
+		if isMissing && isInCluster() {
 			m.movedTo = r.PeerURL
 			m.Revision = r.Revision
 			m.Detail = fmt.Sprintf("it responds at %s, which is not in the member list", r.PeerURL)
@@ -90,7 +92,7 @@ func (c cluster) hasNewAddresses() bool {
 // if they also have this host's new address.
 func (c cluster) newPeerURLs(m Member) []string {
 	isUpdated := c.hasMoved() && slices.ContainsFunc(c.Host.Configured, c.Host.isAt)
-	if m.respondsElsewhere() || isUpdated && !m.Local && !m.answersPeers {
+	if isUnseen := !m.Local && !m.answersPeers; m.respondsElsewhere() || isUpdated && isUnseen {
 		return c.configuredURLs(m)
 	}
 	return nil
