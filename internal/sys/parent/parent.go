@@ -33,6 +33,9 @@ func OnExit(ctx context.Context, exited func()) {
 // LeaveGroup moves this process to a process group of its own if it shares its parent's, so that it survives a signal to that group. The
 // process can then no longer read from a terminal. It stays in a group that was created for it, such as a shell's job.
 func LeaveGroup() error {
+	if syscall.Getpgrp() == os.Getpid() { // it may lead a session, and its parent may be outside its PID namespace, as in a container
+		return nil
+	}
 	group, err := syscall.Getpgid(os.Getppid())
 	if sharesGroup := err == nil && group == syscall.Getpgrp(); !sharesGroup {
 		return nil
