@@ -6,7 +6,10 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"unicode"
 	"unicode/utf8"
+
+	"go.yaml.in/yaml/v3"
 
 	"github.com/etcd-drill/etcd-drill/internal/scenario"
 )
@@ -60,8 +63,8 @@ func readRequest(reader *bufio.Reader) (Request, error) {
 		}
 		return Request{Mistake: fmt.Sprintf("the line is longer than %d bytes. Send one step per line", MaxLineBytes)}, err
 	}
-	switch text := strings.TrimSpace(string(line)); {
-	case text == finish:
+	switch text := strings.TrimFunc(string(line), isPadding); {
+	case isFinish(text):
 		return Request{Step: finish}, nil
 	case !utf8.ValidString(text):
 		return Request{Mistake: "the line is not valid UTF-8"}, err
@@ -72,4 +75,13 @@ func readRequest(reader *bufio.Reader) (Request, error) {
 	default:
 		return Request{Step: text}, err
 	}
+}
+
+// isPadding reports whether r is ignored around a request. Some runtimes write a byte order mark before the first line, or before each.
+func isPadding(r rune) bool { return unicode.IsSpace(r) || r == '\ufeff' }
+
+// isFinish reports whether the text is "finish" in one of the forms that a step can have: with a dash, in quotes or before a comment.
+func isFinish(text string) bool {
+	var word string
+	return yaml.Unmarshal([]byte(strings.TrimPrefix(text, "- ")), &word) == nil && word == finish
 }

@@ -42,6 +42,8 @@ func TestRead(t *testing.T) {
 	}{
 		"pipelined":                  {"kill: m1\r\n heal: all \nfinish\nignored\n", []string{"kill: m1", "heal: all", "finish"}},
 		"finish without line break":  {"finish", []string{"finish"}},
+		"byte order marks":           {"\ufeffcompact\n\ufeff# a\n\ufeff finish\t\r\n", []string{"compact", "!no step", "finish"}},
+		"finish written as a step":   {"- 'finish' # done\n", []string{"finish"}},
 		"no finish":                  {"kill: m1\n", []string{"kill: m1"}},
 		"truncated step":             {"compact\nwait: 1", []string{"compact"}},
 		"no step":                    {"\n \r\n# comment\n", []string{"!no step", "!no step", "!no step"}},
