@@ -13,6 +13,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/act/application"
 	"github.com/etcd-drill/etcd-drill/internal/collect"
+	"github.com/etcd-drill/etcd-drill/internal/report"
 )
 
 // appClients connects the user's application to a drill's clusters, and remembers what it has written. A drill with an application changes
@@ -28,6 +29,8 @@ type appClients struct {
 	started int64             // the revision at which the cluster started, or was last verified
 	highest int64             // the highest revision that any cluster was seen to have
 	written bool              // the application was seen to have written something
+
+	revisions report.Revisions // around the recovery that was last judged
 }
 
 // startBehindRelay starts the original cluster for an application.

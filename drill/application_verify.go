@@ -122,7 +122,22 @@ func (a *appClients) judge(s *runState, evidence verify.Evidence) (leased report
 		recovered := d.folder.Keyspace(cmp.Or(evidence.Reference(), artifacts.BackupName))
 		leased, err = a.before.CompareLeased(recovered, evidence.Demands.NoLoss)
 	}
+	a.noteRevisions(s, evidence.Canary.Revision)
 	a.before = nil
 	a.started = evidence.Canary.Revision
 	return leased, err
+}
+
+// noteRevisions remembers the revisions around the recovery that has just been judged, if there was a fault or a restore.
+func (a *appClients) noteRevisions(s *runState, recovered int64) {
+	a.revisions = report.Revisions{}
+	if a.before != nil {
+		a.revisions.Before = a.before.Revision
+	}
+	if s.recovery.Plan.Route.NeedsSource() {
+		a.revisions.Backup = s.verdict.RestorePoint
+	}
+	if a.revisions != (report.Revisions{}) {
+		a.revisions.After = recovered
+	}
 }

@@ -51,6 +51,8 @@ type engine struct {
 	resolved []scenario.Step       // their elementary steps
 	rollout  *verify.Rollout       // nil unless steps have changed builds, and the last one has run
 	finished bool
+
+	leftUnrestored bool // an application's test has ended while only a restore could recover the cluster
 }
 
 // errJudged stops a scenario whose evidence already shows that it cannot pass.
@@ -345,6 +347,7 @@ func (e *engine) conclude(ctx context.Context, runErr error) (verify.Verdict, er
 	}
 	d := e.drill
 	evidence := verify.Evidence{Required: d.required, Scenario: &verify.Scenario{LastSteps: []string{}, Finished: e.finished}}
+	evidence.Scenario.LeftUnrestored = e.leftUnrestored
 	evidence.Scenario.Rollout = e.rollout
 	evidence.Scenario.Lineage = e.lanes.lineage(e.state)
 	var verdicts []verify.Verdict

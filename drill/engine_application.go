@@ -136,6 +136,9 @@ func (a applicationClients) verified(leased report.LeasedKeys, err error) error 
 	e := a.engine
 	a.app.admit(e.cluster)
 	e.step().Leased = leased
+	if err == nil {
+		e.step().Revisions = a.app.revisions
+	}
 	return e.history.setVerdict(e.history.verdict, err)
 }
 

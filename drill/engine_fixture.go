@@ -11,6 +11,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/faults"
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/act/application"
+	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/scenario"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/recovery"
@@ -27,6 +28,7 @@ type fixture struct {
 	hasWorkload bool
 	// unobserved is the last step if it injected a fault through Do, and nobody has asked for its effect on quorum yet.
 	unobserved *injection
+	noted      int // the number of steps whose notes TakeNotes has returned
 }
 
 var _ application.Fixture[*Outage] = (*fixture)(nil)
@@ -88,6 +90,22 @@ func (f *fixture) Report() Report {
 	}
 	return soFar.report(nil)
 }
+
+// TakeNotes describes what the steps since the last call have changed for the application.
+func (f *fixture) TakeNotes() (notes []string) {
+	if f.hasWorkload {
+		return nil
+	}
+	story := f.steps.engine.story
+	for _, step := range story[f.noted:] {
+		notes = append(notes, report.ApplicationNotes(step)...)
+	}
+	f.noted = len(story)
+	return notes
+}
+
+// NeedsRestore reports whether so many members have lost their data that Finish cannot verify the cluster.
+func (f *fixture) NeedsRestore() bool { return f.steps.engine.state.NeedsRestore() }
 
 // StartWorkload replaces the application with the workload, and returns when that has made the given number of writes.
 func (f *fixture) StartWorkload(ctx context.Context, keys int) error {
@@ -311,9 +329,22 @@ func (f *fixture) Finish(ctx context.Context, stepErr error) (Report, error) {
 		stepErr = f.begin(ctx)
 	}
 	if stepErr == nil {
+		stepErr = f.checkReadable(ctx)
+	}
+	if stepErr == nil {
 		stepErr = f.steps.engine.finish(ctx)
 	}
 	return f.drill.execute(ctx, f.steps, stepErr)
+}
+
+// checkReadable returns an error if the application has locked the final verification out, which would wait for minutes.
+func (f *fixture) checkReadable(ctx context.Context) error {
+	e := f.steps.engine
+	responding := e.members(e.state.Responding())
+	if f.hasWorkload || e.history.verified || len(responding) == 0 {
+		return nil
+	}
+	return checkLogin(ctx, responding[0])
 }
 
 // Abandon is like Finish for an application's test, which may end during an outage. It heals and verifies nothing, so the report has a
@@ -324,5 +355,6 @@ func (f *fixture) Abandon(ctx context.Context) (Report, error) {
 		return f.Report(), nil
 	}
 	e.finished = e.history != nil && e.history.verified
+	e.leftUnrestored = f.NeedsRestore()
 	return f.drill.execute(ctx, f.steps, nil)
 }

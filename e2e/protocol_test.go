@@ -123,7 +123,7 @@ var _ = Describe("rehearse --app -", Label("cli", "etcd"), func() {
 		summary := filepath.Join(u.home, "summary.md")
 		u.env = []string{"GITHUB_ACTIONS=true", "GITHUB_STEP_SUMMARY=" + summary}
 		c := u.serve("--members", "1", "--quiet")
-		varying := regexp.MustCompile(`"version":"[^"]+"|127\.0\.0\.1:\d+`)
+		varying := regexp.MustCompile(`"version":"[^"]+"|127\.0\.0\.1:\d+|[\d.]+s"`)
 		for _, line := range submatches(`(?m)^([<>] .*)$`, must(os.ReadFile("../docs/protocol.md"))) {
 			if request, isRequest := strings.CutPrefix(line, "> "); isRequest {
 				c.send(request)
@@ -183,8 +183,26 @@ var _ = Describe("rehearse --app -", Label("cli", "etcd"), func() {
 	},
 		Entry("at a missed expectation", []string{"expect: no-writes"}, 1, report.Failed, "m1 acknowledged a put"),
 		Entry("with a pass if the test did nothing", Label("full"), []string{"finish"}, 0, report.Passed, ""),
-		Entry("without a verdict if only a restore could help", []string{"wipe: all", "finish"}, 2, report.NoVerdict, "Add a restore step"),
+		Entry("at a missed expectation while etcd is gone", Label("full"), []string{"wipe: all", "expect: writes"}, 1, report.Failed, ""),
 	)
+
+	It("explains a restore, and passes a test that ends while etcd is gone without calling the data verified", func(ctx SpecContext) {
+		c := newUser().serve("--members", "1")
+		first := c.started(ctx)
+		client := connect(first, first.Endpoints["m1"])
+		lease := must(client.Grant(ctx, 3600)).ID
+		c.do(ctx, "backup: a")
+		must(client.Put(ctx, "/lock", "", clientv3.WithLease(lease)))
+		Expect(c.do(ctx, "wipe: all", "restore: {name: a, bump: 100}").Notes).To(HaveExactElements(
+			MatchRegexp(`\ds$`), "revision 2 before the fault, 1 in the backup, 100 after the recovery", `1 leased key vanished: "/lock"`))
+
+		last := c.do(ctx, "wipe: all", "finish")
+		Expect(last).To(And(HaveField("Result", report.Passed), HaveField("Unverified", ContainSubstring("not verified"))))
+		c.expectExit(ctx, 0)
+		Expect(c.report().Result()).To(Equal(report.NoVerdict))
+		Expect(c.report().Verdict.Findings).To(ConsistOf(HaveField("Text", last.Unverified)))
+		c.expectNothingLeft(ctx)
+	})
 
 	It("fails at a restore that changes a value", Label("full"), func(ctx SpecContext) {
 		dir := tempPath("etcd")

@@ -18,6 +18,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/internal/sys/parent"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
 // callerApp is the value of --app with which the calling test is the application, and sends the steps. See docs/protocol.md.
@@ -27,6 +28,9 @@ const callerApp = "-"
 type conversation struct {
 	out    *protocol.Output
 	report string // the run's report as text; empty if there is none
+
+	notes      []string // about the steps that have had no response
+	unverified string   // why the run has passed without a verification, if it has
 }
 
 // newConversation returns nil unless the command line has --app -.
@@ -46,10 +50,11 @@ func (c *conversation) end(code int, unreported error) {
 	last := protocol.Response{Result: report.NoVerdict, Error: c.report}
 	switch code {
 	case exitPassed:
-		last = protocol.Response{Result: report.Passed}
+		last = protocol.Response{Result: report.Passed, Unverified: c.unverified}
 	case exitFailed:
 		last.Result = report.Failed
 	}
+	last.Notes = c.notes
 	if unreported != nil {
 		last.Error = strings.TrimSpace(errorText(unreported, os.Args) + "\n\n" + last.Error)
 	}
@@ -108,10 +113,27 @@ func (r *rehearseCommand) serveCaller(ctx context.Context, flags *pflag.FlagSet,
 		batch.console.pause()
 		err = protocol.Serve(ctx, quietBetweenSteps{Cluster: cluster, console: batch.console}, first, requests, talk.out)
 	}
-	result, err := cluster.Finish(ctx, err)
+	return talk.finish(ctx, cluster, err)
+}
+
+// finish ends the run, and prepares the last line. stepErr is nil if the test has sent "finish".
+//
+// A test may end while etcd is gone. It then passes, although the report has no verdict because there is no data to verify.
+func (c *conversation) finish(ctx context.Context, cluster application.Fixture[*drill.Outage], stepErr error) (err error) {
+	var result drill.Report
+	if stepErr == nil && cluster.NeedsRestore() {
+		result, err = cluster.Abandon(ctx)
+	} else {
+		result, err = cluster.Finish(ctx, stepErr)
+	}
 	var text strings.Builder
 	_ = report.WriteText(&text, result, report.Style{}) // a strings.Builder does not fail
-	talk.report = strings.TrimSpace(text.String())
+	c.report = strings.TrimSpace(text.String())
+	c.notes = cluster.TakeNotes()
+	if err == nil && result.Failure == "" && verify.OnlyLeftUnrestored(result.Verdict) {
+		c.unverified = result.Verdict.Findings[0].Text
+		return nil
+	}
 	return errors.Join(markReported(err, result.Failure), errorForResult(result.Result()))
 }
 

@@ -123,8 +123,8 @@ func (c *Cluster) Heal() {
 }
 
 // Restore ends all faults, and restores every member from the backup. It fails the test unless the members have exactly the
-// backup's data, the cluster ID is new, and an old member cannot join. The application's requests wait until then. The leased keys that
-// came back, vanished or changed are logged.
+// backup's data, the cluster ID is new, and an old member cannot join. The application's requests wait until then. The length of the
+// outage, the revisions and the leased keys that came back, vanished or changed are logged.
 //
 // Like the restore command, it bumps the revision above every revision that clients have seen. Spec.BumpRevision sets a different bump.
 func (c *Cluster) Restore(backup recovery.Source) {
@@ -172,17 +172,27 @@ func (c *Cluster) step(method string, do func(context.Context) error) {
 		}
 		return do(ctx)
 	})
+	c.logNotes()
 }
 
-// recoveryStep is like step, and logs what the recovery has done to the leased keys.
+// logNotes logs what the latest steps have changed for the application. The log is shown if the test fails.
+func (c *Cluster) logNotes() {
+	c.t.Helper()
+	var notes []string
+	c.session.must(func(context.Context) error {
+		notes = c.cluster.TakeNotes()
+		return nil
+	})
+	for _, note := range notes {
+		c.t.Log(note)
+	}
+}
+
+// recoveryStep is like step, for a method that verifies the cluster.
 func (c *Cluster) recoveryStep(method string, do func(context.Context) (application.Recovery, error)) {
 	c.t.Helper()
-	var result application.Recovery
-	c.step(method, func(ctx context.Context) (err error) {
-		result, err = do(ctx)
+	c.step(method, func(ctx context.Context) error {
+		_, err := do(ctx)
 		return err
 	})
-	for _, line := range result.Leased.Lines() {
-		c.t.Log(line)
-	}
 }

@@ -85,12 +85,17 @@ func TestSeveralBackupsAndRestores(t *testing.T) {
 	highest := value(client.Put(ctx, "vanished", "2", lease)).Header.Revision
 
 	for _, c := range []struct {
-		backup recovery.Source
-		keys   int64
-	}{{second, 2}, {empty, 0}} {
+		backup         recovery.Source
+		keys, revision int64
+	}{{second, 2, 3}, {empty, 0, 1}} {
 		etcd.Inject(faults.Kill(faults.All))
 		etcd.Restore(c.backup)
 		all := value(client.Get(ctx, "", clientv3.WithPrefix()))
+		revisions := fmt.Sprintf("revision %d before the fault, %d in the backup, %d after the recovery",
+			highest, c.revision, all.Header.Revision)
+		if !slices.Contains(recorder.logged, revisions) {
+			t.Errorf("%q is missing from the log %q", revisions, recorder.logged)
+		}
 		if all.Count != c.keys || all.Header.Revision < highest+recovery.UsualBump {
 			t.Errorf("got %v at revision %d, want %d keys and a bump above revision %d", all.Kvs, all.Header.Revision, c.keys, highest)
 		}

@@ -57,6 +57,7 @@ func (c *Cluster) Report() (result drill.Report) {
 func (c *Cluster) Finish() drill.Report {
 	c.t.Helper()
 	c.session.must(c.verify)
+	c.logNotes()
 	return *c.result
 }
 

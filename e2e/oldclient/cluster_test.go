@@ -109,7 +109,15 @@ func TestFailsAtAStep(t *testing.T) {
 func TestFailsInItsCleanup(t *testing.T) {
 	t.Parallel()
 	etcd := fixture.Start(t, "--members=1") // want verify the cluster
-	etcd.Do("wipe: all")
+	client, err := clientv3.New(config(etcd))
+	must(t, err)
+	defer client.Close()
+	_, err = client.UserAdd(context.Background(), "root", "unknown to etcd-drill")
+	must(t, err)
+	_, err = client.UserGrantRole(context.Background(), "root", "root")
+	must(t, err)
+	_, err = client.AuthEnable(context.Background())
+	must(t, err)
 }
 
 func TestFailsAtAnUnknownFlag(t *testing.T) {

@@ -29,6 +29,10 @@ type Response struct {
 	Password  string            `json:"password,omitempty"`
 	Error     string            `json:"error,omitempty"`
 	Result    report.Result     `json:"result,omitempty"` // only in the last line
+	// Notes describe what the request has changed for the application, for the log of a failed test.
+	Notes []string `json:"notes,omitempty"`
+	// Unverified is the reason why a run has passed without a verification of its data.
+	Unverified string `json:"unverified,omitempty"`
 }
 
 // Cluster runs the steps.
@@ -37,6 +41,8 @@ type Cluster interface {
 	Do(ctx context.Context, step string) (members []string, err error)
 	// Endpoints returns the client URLs of the current members by name.
 	Endpoints() map[string]string
+	// TakeNotes describes what the steps since the last call have changed for the application.
+	TakeNotes() []string
 }
 
 // Output writes responses. Its methods must not be called concurrently.
@@ -117,5 +123,5 @@ func respond(ctx context.Context, cluster Cluster, request Request) (Response, e
 	case err != nil:
 		return Response{}, err
 	}
-	return Response{Members: members, Endpoints: cluster.Endpoints()}, nil
+	return Response{Members: members, Endpoints: cluster.Endpoints(), Notes: cluster.TakeNotes()}, nil
 }

@@ -2,6 +2,7 @@ package report
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -68,6 +69,37 @@ func (k LeasedKeys) Lines() (lines []string) {
 	add("vanished", k.Vanished)
 	add("changed", k.Changed)
 	return lines
+}
+
+// Revisions are the revisions of an application's cluster around a recovery. A revision that is unknown or does not apply is 0.
+type Revisions struct {
+	Before int64 `json:"before,omitempty"` // just before the last fault
+	Backup int64 `json:"backup,omitempty"` // the restore point
+	After  int64 `json:"after,omitempty"`  // of the recovered cluster
+}
+
+// lines returns a line with the known revisions, unless there is none to compare After with.
+func (r Revisions) lines() []string {
+	var parts []string
+	if r.Before > 0 {
+		parts = append(parts, fmt.Sprintf("%d before the fault", r.Before))
+	}
+	if r.Backup > 0 {
+		parts = append(parts, fmt.Sprintf("%d in the backup", r.Backup))
+	}
+	if len(parts) == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("revision %s, %d after the recovery", strings.Join(parts, ", "), r.After)}
+}
+
+// ApplicationNotes describes what a step has changed for the application, for the log of its test: the length of the outage that the step
+// ended, the revisions and the leased keys.
+func ApplicationNotes(step ScenarioStep) (notes []string) {
+	if step.Recovery != nil && step.Recovery.RTO.Complete {
+		notes = append(notes, "recovered in "+formatDuration(step.Recovery.RTO.Total))
+	}
+	return slices.Concat(notes, step.Revisions.lines(), step.Leased.Lines())
 }
 
 // result returns the result of the application's check. It returns Passed if a is nil, which means that there was no application.

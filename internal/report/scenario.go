@@ -49,6 +49,8 @@ type ScenarioStep struct {
 	Clients *ClientFigures `json:"clients,omitempty"`
 	// Leased is set if the step verified an application's cluster.
 	Leased LeasedKeys `json:"leasedKeys,omitzero"`
+	// Revisions is set if the step verified an application's cluster after a fault or a recovery.
+	Revisions Revisions `json:"revisions,omitzero"`
 }
 
 // ScenarioRecovery is one recovery in a scenario.

@@ -49,7 +49,7 @@ func (r Report) stepRow(i int) stepRow {
 		Result:   Passed,
 		Duration: formatShortDuration(step.Duration),
 		Text:     step.Text,
-		Notes:    slices.Concat(r.recoveryNotes(step), step.Leased.Lines(), r.clientNotes(i)),
+		Notes:    slices.Concat(r.recoveryNotes(step), step.Revisions.lines(), step.Leased.Lines(), r.clientNotes(i)),
 	}
 	if !step.Final {
 		row.Number = strconv.Itoa(i + 1)
@@ -82,6 +82,9 @@ func (r Report) stepRow(i int) stepRow {
 func (r Report) resultOfLastStep() Result {
 	isBlamed := func(step ScenarioStep) bool { return step.Failure != "" }
 	if r.outcome() == verify.Intact && slices.ContainsFunc(r.Scenario.Steps, isBlamed) {
+		return Passed
+	}
+	if r.Failure == "" && verify.OnlyLeftUnrestored(r.Verdict) { // it concerns the final verification
 		return Passed
 	}
 	return r.resultWithoutTargets()

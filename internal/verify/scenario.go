@@ -16,6 +16,8 @@ type Scenario struct {
 	LastSteps []string `json:"lastSteps"`
 	// Finished is set if every step ran, and the last history was verified.
 	Finished bool `json:"finished"`
+	// LeftUnrestored is set if an application's test has ended, as it may, while only a restore could recover the cluster.
+	LeftUnrestored bool `json:"leftUnrestored,omitempty"`
 	// Rollout is nil unless the scenario has changed the members' builds and reached its end.
 	Rollout *Rollout `json:"rollout,omitempty"`
 	// Lineage has the versions that members have run since the cluster was started or last recovered. It is empty without an upgrade, and
@@ -59,6 +61,9 @@ func CombineHistories(ev Evidence, histories []Verdict) Verdict {
 	}
 	if !ev.Scenario.Finished || len(histories) != len(steps) || len(histories) == 0 {
 		v.Loss.Unknown = "the scenario did not run to its end"
+		if ev.Scenario.LeftUnrestored && len(histories) == len(steps) {
+			v.Loss.Unknown = leftUnrestoredText
+		}
 		if v.Outcome == Intact {
 			v = v.prepend(Finding{Kind: NoEvidence, Outcome: Inconclusive, Text: v.Loss.Unknown})
 		}
@@ -76,6 +81,14 @@ func CombineHistories(ev Evidence, histories []Verdict) Verdict {
 	}
 	ev.Format = cmp.Or(ev.Format, Format)
 	return v.withLost(ev.Lost).conclude(ev, nil)
+}
+
+// leftUnrestoredText is the finding for Scenario.LeftUnrestored.
+const leftUnrestoredText = "the data was not verified, because the test ended without a restore after too many members had lost their data"
+
+// OnlyLeftUnrestored reports whether the verdict has no finding other than that an application's test has ended without a restore.
+func OnlyLeftUnrestored(v Verdict) bool {
+	return len(v.Findings) == 1 && v.Findings[0] == Finding{Kind: NoEvidence, Outcome: Inconclusive, Text: leftUnrestoredText}
 }
 
 // lastCrashTest returns what the verdict of the last history shows about its crash test.

@@ -38,3 +38,25 @@ func TestScenarioIsTheWorstOfItsHistories(t *testing.T) {
 		t.Errorf("got the finding %q, want it to name its step", text)
 	}
 }
+
+func TestATestThatEndsWithoutARestore(t *testing.T) {
+	crashed := Verdict{Outcome: Damaged, Findings: []Finding{{Kind: Diverged, Outcome: Damaged}}}
+	unread := Verdict{Outcome: Inconclusive, Findings: []Finding{{Kind: NoEvidence, Outcome: Inconclusive}}}
+	for name, c := range map[string]struct {
+		steps     []string
+		histories []Verdict
+		only      bool
+	}{
+		"no history":           {nil, nil, true},
+		"an intact history":    {[]string{"step 2"}, []Verdict{{Outcome: Intact, Witness: ByApplication}}, true},
+		"a failed history":     {[]string{"step 2"}, []Verdict{crashed}, false},
+		"an unproved history":  {[]string{"step 2"}, []Verdict{unread}, false},
+		"a history is missing": {[]string{"step 2"}, nil, false},
+	} {
+		required := Required{}.With(CheckCrashTest).Waive(OwnWorkload, CheckCrashTest)
+		got := CombineHistories(Evidence{Required: required, Scenario: &Scenario{LastSteps: c.steps, LeftUnrestored: true}}, c.histories)
+		if got.Outcome == Intact || OnlyLeftUnrestored(got) != c.only {
+			t.Errorf("%s: got %s with the findings %v", name, got.Outcome, got.Findings)
+		}
+	}
+}

@@ -27,6 +27,7 @@ var _ = Describe("an application", func() {
 		Expect(app.SetRoute("lost")).To(Succeed())
 		Eventually(app.Route, "1m").Should(Equal("lost"))
 		etcd.Do("wipe: all")
+		etcd.Do("wait: 2s")                                   // a real restore takes minutes
 		etcd.Do("restore: {name: nightly, bump: 1000000000}") // fails unless the keyspace is intact and the cluster ID is new
 		Eventually(app.Route, "1m").Should(Equal("old"))
 	})
@@ -41,6 +42,11 @@ var _ = Describe("a spec that fails", func() {
 
 	It("in its cleanup", func() {
 		etcd := fixture.Start(GinkgoT(), "--members=1") // want verify the cluster
-		etcd.Do("wipe: all")
+		client, err := clientv3.New(clientv3.Config{Endpoints: etcd.Endpoints()})
+		Expect(err).NotTo(HaveOccurred())
+		defer client.Close()
+		Expect(client.UserAdd(client.Ctx(), "root", "unknown to etcd-drill")).Error().NotTo(HaveOccurred())
+		Expect(client.UserGrantRole(client.Ctx(), "root", "root")).Error().NotTo(HaveOccurred())
+		Expect(client.AuthEnable(client.Ctx())).Error().NotTo(HaveOccurred())
 	})
 })

@@ -45,6 +45,8 @@ type Fixture[Outage any] interface {
 	LastOutage(ctx context.Context) (Outage, error)
 	StartWorkload(ctx context.Context, keys int) error
 	Do(ctx context.Context, step string) (members []string, err error)
+	TakeNotes() []string
+	NeedsRestore() bool
 	Finish(ctx context.Context, stepErr error) (report.Report, error)
 	Abandon(ctx context.Context) (report.Report, error)
 }
