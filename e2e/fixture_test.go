@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"os"
 	"os/exec"
@@ -11,6 +12,8 @@ import (
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
+
+	"github.com/etcd-drill/etcd-drill/internal/report"
 )
 
 const fixtureModule = "github.com/etcd-drill/etcd-drill/fixture"
@@ -118,6 +121,7 @@ var _ = Describe("the fixture module", Label("etcd"), func() {
 		It("finds a stale cache without a bump, fails at the caller's line, and keeps the reports", func(ctx SpecContext) {
 			run := runTests(ctx, 1, tests, "-test.parallel=4", "-test.run=^TestFails")
 			run.expectWantedFailures("oldclient/cluster_test.go", `%s: .*%s`)
+			Expect(run.output).To(MatchRegexp(`step "restore: nightly":\n.*\ds\n\s+revision \d+ before the fault, 2 in the backup`))
 			run.expectReports(4)
 		})
 	})
@@ -133,28 +137,53 @@ var _ = Describe("the fixture module", Label("etcd"), func() {
 	})
 })
 
-var _ = Describe("the pytest example", Label("etcd"), func() {
+// runPytest runs pytest on the example and the tests in testdata/pytest.
+func runPytest(ctx context.Context, code int, args ...string) testRun {
+	GinkgoHelper()
 	const python = "/usr/bin/python3" // a different python3 on the PATH does not see the distribution's packages
+	if exec.CommandContext(ctx, python, "-c", "import etcd3, pytest").Run() != nil {
+		Skip("needs the packages python3-etcd3 and python3-pytest") // .ci/run does not accept this
+	}
+	dir := tempPath("pytest")
+	Expect(os.CopyFS(dir, os.DirFS("../docs/examples/pytest"))).To(Succeed())
+	Expect(os.CopyFS(dir, os.DirFS("testdata/pytest"))).To(Succeed())
+	return runTests(ctx, code, python, append([]string{"-m", "pytest", "--color=no", "-ra", dir}, args...)...)
+}
 
-	It("passes its test, and fails a mistyped step and a cluster that is not recovered", func(ctx SpecContext) {
-		if exec.CommandContext(ctx, python, "-c", "import etcd3, pytest").Run() != nil {
-			Skip("needs the packages python3-etcd3 and python3-pytest") // .ci/run does not accept this
-		}
-		dir := tempPath("pytest")
-		Expect(os.CopyFS(dir, os.DirFS("../docs/examples/pytest"))).To(Succeed())
-		const mistakes = `
-import pytest
-pytestmark = pytest.mark.parametrize("etcd", [["--members=1"]], indirect=True)
-def test_mistyped(etcd): etcd.do("wipe: all"); etcd.do("kil: m1")
-def test_not_recovered(etcd): etcd.do("wipe: all")
-`
-		Expect(os.WriteFile(filepath.Join(dir, "test_mistakes.py"), []byte(mistakes), 0o600)).To(Succeed())
-		run := runTests(ctx, 1, python, "-m", "pytest", "--color=no", "-rA", dir)
+// expectPytestResult checks the result in the report of a test.
+func (r testRun) expectPytestResult(test string, want report.Result) {
+	GinkgoHelper()
+	paths := must(filepath.Glob(filepath.Join(r.temp, "*", "pytest-0", test+"_*0", "drill", "report.json")))
+	Expect(paths).To(HaveLen(1), test)
+	var stored report.Report
+	Expect(json.Unmarshal(must(os.ReadFile(paths[0])), &stored)).To(Succeed())
+	Expect(stored.Result()).To(Equal(want), test)
+}
+
+var _ = Describe("the pytest example", Label("etcd"), func() {
+	It("passes its test, explains a failed one, and survives a skip and a fork", func(ctx SpecContext) {
+		run := runPytest(ctx, 1, "-k", "not test_rare")
 		for _, want := range []string{
-			`PASSED \S*test_restore_drops_later_writes`, `FAILED \S*test_mistyped`, `Did you mean kill`, `ERROR \S*test_not_recovered`,
-			`1 failed, 2 passed, (\d+ warnings?, )?1 error`,
+			`FAILED \S*test_mistyped`, `Did you mean kill`, `FAILED \S*test_lock`, `1 leased key vanished: "/lock"`, `2 in the backup`,
+			`2 failed, 2 passed, 1 skipped, \d+ deselected(, \d+ warnings?)? in`,
 		} {
 			Expect(run.output).To(MatchRegexp(want))
 		}
+		Expect(run.output).NotTo(ContainSubstring("NO VERDICT"))
+		run.expectPytestResult("test_lock", report.Passed)
+		run.expectPytestResult("test_fork", report.Passed)
+	})
+
+	It("cleans up after an expected failure, errors and an interrupt", Label("full"), func(ctx SpecContext) {
+		run := runPytest(ctx, 2, "-k", "test_rare")
+		for _, want := range []string{
+			`ERROR \S*test_locked_out`, `has enabled authentication`, `ERROR \S*test_other_fixture`, `KeyboardInterrupt`,
+			`2 passed, \d+ deselected, 1 xfailed, (\d+ warnings?, )?2 errors`,
+		} {
+			Expect(run.output).To(MatchRegexp(want))
+		}
+		run.expectPytestResult("test_xfail", report.Passed)
+		run.expectPytestResult("test_other_fixture", report.Passed)
+		run.expectPytestResult("test_interrupt", report.NoVerdict)
 	})
 })

@@ -17,6 +17,7 @@ def test_restore_drops_later_writes(etcd):
         client.put("/route", "lost")
 
     etcd.do("wipe: all")
+    etcd.do("wait: 2s")  # a real restore takes minutes, so use the time that yours takes
     etcd.do("restore: {name: nightly, bump: 1000000000}")
 
     with connect(etcd.endpoints["m1"]) as client:
