@@ -32,7 +32,7 @@ type installer struct {
 func newInstaller(d *Drill, state *scenario.State) *installer {
 	in := &installer{
 		builds:   spec.Builds(d.spec),
-		prepared: slices.Concat([]harness.Prepared{d.originalEtcd}, d.intermediateEtcd, []harness.Prepared{d.restoreEtcd}),
+		prepared: d.preparedBuilds(),
 		plan:     state,
 		flags:    map[*harness.Member][]string{},
 		used:     map[int]bool{},

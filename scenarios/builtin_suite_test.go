@@ -96,6 +96,8 @@ func builtinSpec(name string) drill.Spec {
 			*numbers[flag] = must(strconv.Atoi(setting.Value))
 		case switches[flag] != nil:
 			*switches[flag] = must(strconv.ParseBool(setting.Value))
+		case flag == "profile":
+			s.Profile = setting.Value
 		case flag == "etcd-flag":
 			s.EtcdFlags = strings.TrimSpace(s.EtcdFlags + " " + setting.Value)
 		default:

@@ -12,6 +12,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/drill"
 	"github.com/etcd-drill/etcd-drill/faults"
 	"github.com/etcd-drill/etcd-drill/harness/host"
+	"github.com/etcd-drill/etcd-drill/internal/scenario/profile"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 )
 
@@ -31,6 +32,7 @@ func flagValues(cmd *cobra.Command) map[string][]string {
 		"history":   spec.Episodes(),
 		"interrupt": append([]string{string(spec.InterruptRestore), string(spec.InterruptRunbook)}, spec.Operations()...),
 		"load":      {string(spec.Heavy), string(spec.Idle)},
+		"profile":   profile.Names(),
 		"read":      {string(spec.ReadAll), string(spec.ReadOne)},
 		"survivors": {string(drill.Graceful), string(drill.Killed)},
 		"runtime":   {string(host.Auto), string(host.Docker), string(host.Process), string(host.Kube)},

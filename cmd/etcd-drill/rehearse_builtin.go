@@ -40,7 +40,7 @@ func (r *rehearseCommand) loadScenarios(flags *pflag.FlagSet) (scenarioSet, erro
 	if err != nil {
 		return scenarioSet{}, fmt.Errorf("read the embedded known findings: %w", err)
 	}
-	return scenarioSet{files: files, known: known, assertions: "all", huntsBugs: true, skip: reasonToSkip}, nil
+	return scenarioSet{files: files, known: known, assertions: "all", skip: reasonToSkip}, nil
 }
 
 // selectsBuiltin reports whether a value of --scenario refers to the embedded files. Anything named builtin in the working directory hides

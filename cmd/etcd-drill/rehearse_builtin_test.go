@@ -9,6 +9,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/hunt/explore"
+	"github.com/etcd-drill/etcd-drill/internal/scenario/profile"
 )
 
 func TestBuiltinSuiteIsSelectedUnlessThePathExists(t *testing.T) {
@@ -82,5 +83,33 @@ func TestBuiltinFileKeepsItsEtcdFlags(t *testing.T) {
 	s, _, err := r.parseScenario(set.files[0], flags)
 	if err != nil || s.EtcdFlag("pre-vote") != "false" || s.EtcdFlag("max-wals") != "1" {
 		t.Errorf("got %q, %v; want the file's flags and pre-vote", s.EtcdFlags, err)
+	}
+}
+
+func TestBuiltinFilesHaveProfilesThatTheirReproductionsKeep(t *testing.T) {
+	r, flags := scenarioCommand(t, nil, "--scenario", "builtin")
+	set, err := r.loadScenarios(flags)
+	if err != nil {
+		t.Fatal(err)
+	}
+	findings, err := r.newScenarioHunt(flags, set.known)
+	if err != nil {
+		t.Fatal(err)
+	}
+	unused := profile.Names()
+	for _, file := range set.files {
+		s, _, err := r.parseScenario(file, flags)
+		if err != nil || s.Profile == "" || s.Profile == profile.JWT && !s.Auth {
+			t.Errorf("%s: got the profile %q and %v; want one that has an effect", file.name, s.Profile, err)
+		}
+		unused = slices.DeleteFunc(unused, func(name string) bool { return name == s.Profile })
+		c, err := findings.caseOf(s, "process")
+		again, _, parseErr := r.parseScenario(scenarioText{name: "issue-1.yaml", text: c.File()}, flags)
+		if err := errors.Join(err, parseErr); err != nil || again.Profile != s.Profile {
+			t.Errorf("%s: its reproduction has the profile %q and %v, want %q", file.name, again.Profile, err, s.Profile)
+		}
+	}
+	if len(unused) > 0 {
+		t.Errorf("no file has the profiles %q", unused)
 	}
 }

@@ -222,7 +222,7 @@ func TestNewCombinationsArePreferred(t *testing.T) {
 	fixed := "--members 3 --fault wipe --lose quorum --during= --recovery snapshot --survivors stop --history= --workers 8 --keys 300 " +
 		"--value-size 64 --tls=false --separate-wal=false --restore-members 0 --bump-revision 9 --etcd-flag snapshot-count=9 " +
 		"--etcd-flag snapshot-catchup-entries=9 --etcd-flag election-timeout=900 --etcd-flag backend-batch-limit=9 " +
-		"--etcd-flag compaction-batch-limit=9 --etcd-flag watch-progress-notify-interval=9s"
+		"--etcd-flag compaction-batch-limit=9 --etcd-flag watch-progress-notify-interval=9s --profile default"
 	explorer, drawn := drawRehearsals(t, capableMachine, 6, "--seed 6 "+fixed)
 	if got := explorer.Coverage(drawn).Pairs; got != 6 {
 		t.Errorf("got %d pairs, want 6", got)

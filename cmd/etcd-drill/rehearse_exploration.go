@@ -206,7 +206,7 @@ func (e *exploration) run(ctx context.Context, s drill.Spec, opts drill.Options)
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, timeout, timeoutError(timeout))
 	defer cancel()
-	result, err := drill.Rehearse(ctx, spec.ForBugHunt(s), opts)
+	result, err := drill.Rehearse(ctx, s, opts)
 	if !hasStarted(result) {
 		return result, err
 	}

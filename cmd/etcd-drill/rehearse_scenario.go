@@ -17,6 +17,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/hunt/explore"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/scenario"
+	"github.com/etcd-drill/etcd-drill/internal/scenario/profile"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/internal/sys/assertions"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
@@ -29,8 +30,6 @@ type scenarioSet struct {
 	known []hunt.Entry
 	// assertions is the members' value of ETCD_VERIFY unless that variable is set.
 	assertions string
-	// huntsBugs is set if the files test etcd rather than a disaster of the user's. See spec.ForBugHunt.
-	huntsBugs bool
 	// skip returns the reason why a scenario cannot run on the machine, or "" if it can. If skip is nil, all scenarios run.
 	skip func(drill.Spec, explore.Machine) string
 }
@@ -72,9 +71,6 @@ func (r *rehearseCommand) runScenarios(ctx context.Context, flags *pflag.FlagSet
 		}
 		if file.isSkipped {
 			err = nil
-		}
-		if set.huntsBugs {
-			s = spec.ForBugHunt(s)
 		}
 		specs = append(specs, s)
 		goals[file.name] = targets
@@ -232,6 +228,8 @@ func (r *rehearseCommand) applySetting(flags *pflag.FlagSet, setting scenario.Se
 		r.goals.RPO = new(r.rpo)
 	case "max-lost":
 		r.goals.MaxLost = new(r.maxLost)
+	case "profile":
+		return profile.Check(setting.Value)
 	case "load":
 		if r.spec.Workload != drill.Heavy {
 			return fmt.Errorf("invalid load %q: must be heavy, or be omitted", setting.Value)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/etcd-drill/etcd-drill/internal/scenario/profile"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/internal/sys/assertions"
 )
@@ -19,7 +20,9 @@ func (r *rehearseCommand) addSettings(flags *pflag.FlagSet) {
 		`how to stop the surviving members: "stop" for a graceful shutdown, or "kill" (default: stop)`)
 	flags.Var((*etcdSettings)(&r.spec.EtcdFlags), "etcd-flag", "additional etcd flag for every member, such as snapshot-count=100. "+
 		"You can repeat this flag")
-	markAdvanced(flags, "history", "survivors", "etcd-flag")
+	flags.StringVar(&r.spec.Profile, "profile", "",
+		"run as the built-in suite and a hunt do, with these optional features of etcd: "+strings.Join(profile.Names(), ", "))
+	markAdvanced(flags, "history", "survivors", "etcd-flag", "profile")
 }
 
 // replayEnvironment returns the variables that a replay needs, in the form that hunt.NewCommand accepts before the flags.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/scenario/profile"
 )
 
 // Replayer runs cases.
@@ -122,8 +123,28 @@ func (s *shrinker) reduce(ctx context.Context) {
 	defer func() { s.isComplete = !s.isCutShort }()
 	if s.shortest.Steps != nil {
 		s.reduceSequence(ctx)
+	} else {
+		s.reduceRehearsal(ctx)
+	}
+	s.tryDefaultProfile(ctx)
+}
+
+// tryDefaultProfile tests whether a finding that needs its profile only needs the clients that come with every profile.
+func (s *shrinker) tryDefaultProfile(ctx context.Context) {
+	i := slices.IndexFunc(s.shortest.Command, func(f Flag) bool { return f.name() == "profile" && f.value() != profile.Default })
+	if i < 0 {
 		return
 	}
+	simpler := s.shortest
+	simpler.Command = slices.Clone(simpler.Command)
+	simpler.Command[i] = Flag{"--profile", profile.Default}
+	if s.isReliable(ctx, simpler) {
+		s.shortest = simpler
+	}
+}
+
+// reduceRehearsal implements reduce for a case without steps.
+func (s *shrinker) reduceRehearsal(ctx context.Context) {
 	s.shortest = s.withoutDefaults(s.shortest)
 	s.drop(ctx, s.settings(incidental), 1, false)
 	if s.recurs(ctx, s.shortest, rateRuns) {

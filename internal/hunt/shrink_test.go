@@ -80,6 +80,29 @@ func TestShrink(t *testing.T) {
 	}
 }
 
+func TestShrinkDropsTheProfileOrOnlyItsFeatures(t *testing.T) {
+	for want, isNeeded := range map[string]func(Command) bool{
+		"--seed 7":                   func(Command) bool { return true },
+		"--profile default --seed 7": func(c Command) bool { return len(c) == 2 },
+		"--profile jwt --seed 7":     func(c Command) bool { return c.has("profile", "jwt") },
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			h := New(nil)
+			add(t, h, failed(t, "--profile jwt --seed 7", verify.Finding{Kind: verify.Lost}))
+			fails := func(c Command, _ int) []Failure {
+				if isNeeded(c) {
+					return []Failure{{Kind: verify.Lost}}
+				}
+				return nil
+			}
+			err := h.Shrink(t.Context(), &simulation{fails: fails}, time.Hour)
+			if got := *h.Result().Findings[0].Shrunk; got != shrunk(want, 4, 4, true) || err != nil {
+				t.Errorf("got %+v, %v; want %s", got, err, want)
+			}
+		})
+	}
+}
+
 func shrunk(args string, hits, runs int, complete bool) report.Shrunk {
 	return report.Shrunk{Command: "etcd-drill rehearse " + args, Hits: hits, Runs: runs, Complete: complete}
 }

@@ -108,7 +108,8 @@ func methods() []string {
 // settingFlags returns the flags that a file may set. None of them selects a program, a path or an address.
 func settingFlags() []string {
 	return []string{
-		"members", "tls", "auth", "separate-wal", "etcd-flag", "keys", "value-size", "workers", "load", "seed", "rto", "rpo", "max-lost",
+		"members", "tls", "auth", "separate-wal", "profile", "etcd-flag", "keys", "value-size", "workers", "load", "seed",
+		"rto", "rpo", "max-lost",
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/scenario/profile"
 )
 
 var update = flag.Bool("update", false, "rewrite the JSON Schema")
@@ -84,6 +85,7 @@ func schema() object {
 			"tls":          {"type": "boolean"},
 			"auth":         {"type": "boolean"},
 			"separate-wal": {"type": "boolean"},
+			"profile":      {"enum": profile.Names()},
 			"etcd-flag":    anyOf(etcdFlag, listOf(etcdFlag)),
 			"keys":         upTo(maxWrites),
 			"value-size":   {"type": []string{"integer", "string"}},

@@ -80,10 +80,14 @@ func (s Spec) checkSurvivors() error {
 
 // checkBuiltInOnly rejects the options that only the default workflow implements.
 func (s Spec) checkBuiltInOnly() error {
-	otherWorkflow := s.Runbook != "" || s.Interrupt.IsProcedure() || s.Kubernetes != nil || s.UserBackup != nil
-	if otherWorkflow && (s.History != "" || s.Survivors == Killed || s.Workload == Idle || s.EtcdFlags != "") {
+	if s.isOtherWorkflow() && (s.History != "" || s.Survivors == Killed || s.Workload == Idle || s.EtcdFlags != "") {
 		return errors.New("--history, --survivors, --etcd-flag and --load idle cannot be combined with --runbook, --kubernetes, " +
 			"or --interrupt restore or runbook")
 	}
 	return nil
+}
+
+// isOtherWorkflow reports whether the spec tests something other than etcd's recovery, such as the user's script or backup.
+func (s Spec) isOtherWorkflow() bool {
+	return s.Runbook != "" || s.Interrupt.IsProcedure() || s.Kubernetes != nil || s.UserBackup != nil
 }

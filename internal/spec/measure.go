@@ -11,12 +11,6 @@ func MeasuresFailover(s Spec) bool {
 	return hasWriters && keepsQuorum && keepsRunning
 }
 
-// ForBugHunt returns the spec for a run of the built-in suite or the hunt. Such a run looks for bugs in etcd, and spends no requests or
-// time on figures that nobody has asked for.
-func ForBugHunt(s Spec) Spec {
-	s.huntsBugs = true
-	return s
-}
-
-// HuntsBugs reports whether the spec is a result of ForBugHunt.
-func HuntsBugs(s Spec) bool { return s.huntsBugs }
+// HuntsBugs reports whether the spec has a profile, as in the built-in suite, the hunt and the reproductions of their findings.
+// Such a run looks for bugs in etcd, and spends no requests or time on figures that nobody has asked for.
+func HuntsBugs(s Spec) bool { return s.Profile != "" }

@@ -139,6 +139,7 @@ func ScenarioSettings(s Spec, goals report.Goals) (settings []scenario.Setting) 
 	addIf(s.TLS, "tls", true)
 	addIf(s.Auth, "auth", true)
 	addIf(s.SeparateWAL, "separate-wal", true)
+	addIf(s.Profile != "", "profile", s.Profile)
 	for flag := range strings.FieldsSeq(s.EtcdFlags) {
 		add("etcd-flag", flag)
 	}

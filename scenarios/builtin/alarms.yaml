@@ -1,5 +1,6 @@
 # Alarms are raised and disarmed. A restarted member must reject writes exactly as long as the others do.
 name: Changes to alarms
+profile: hash-checks
 keys: 300
 workers: 4
 steps:

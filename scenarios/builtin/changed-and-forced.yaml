@@ -1,5 +1,6 @@
 # --force-new-cluster derives the members from the survivor's WAL, and applies that WAL again. Here it contains every kind of change.
 name: A forced cluster after changes to the members
+profile: default
 keys: 300
 workers: 4
 steps:

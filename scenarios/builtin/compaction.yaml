@@ -1,5 +1,6 @@
 # The keys' history is compacted. A member must keep its revision and the compaction, even if no record of the last write is left.
 name: Compaction
+profile: hash-checks
 keys: 300
 workers: 4
 steps:

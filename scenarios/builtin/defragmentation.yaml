@@ -1,5 +1,6 @@
 # A member's database is rewritten, by the member itself or by etcdutl.
 name: Defragmentation
+profile: maintenance
 keys: 300
 workers: 4
 steps:

@@ -1,5 +1,6 @@
 # The other files transfer the leadership. Here the leader fails and returns, with entries and lease deadlines that no longer count.
 name: A leader that fails and returns
+profile: maintenance
 keys: 300
 workers: 4
 steps:

@@ -1,6 +1,7 @@
 # A kill keeps everything that a member has written. A power failure keeps only what it has synced, and a full disk makes a change fail
 # halfway. Local processes need root for these faults.
 name: Changes on a disk that fails
+profile: hash-checks
 keys: 300
 workers: 4
 steps:

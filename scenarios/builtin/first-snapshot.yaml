@@ -4,6 +4,7 @@ name: State that a member knows only from a Raft snapshot
 auth: true
 etcd-flag: [snapshot-count=100]
 members: 2
+profile: hash-checks
 keys: 300
 workers: 4
 steps:

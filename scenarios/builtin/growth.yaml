@@ -1,6 +1,7 @@
 # A cluster grows from one member, as kubeadm builds it. The members that join get their data from the leader's log.
 name: Growth from one member
 members: 1
+profile: kubeadm
 keys: 300
 workers: 4
 steps:

@@ -1,5 +1,6 @@
 # Leases change. Only the leader shows a lease's keys and expires it, so each restarted member also takes the lead.
 name: Changes to leases
+profile: maintenance
 keys: 300
 workers: 4
 steps:

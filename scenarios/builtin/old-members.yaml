@@ -2,6 +2,7 @@
 # snapshot-count gets them there quickly.
 name: Raft snapshots between members that have their own
 etcd-flag: [snapshot-count=100]
+profile: kubeadm
 keys: 300
 workers: 4
 steps:

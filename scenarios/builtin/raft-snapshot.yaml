@@ -2,6 +2,7 @@
 # kind of state, so that whatever it keeps in memory is outdated.
 name: A Raft snapshot with etcd's default settings
 auth: true
+profile: jwt
 keys: 300
 workers: 4
 steps:

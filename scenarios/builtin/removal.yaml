@@ -1,6 +1,7 @@
 # Members are removed. The others must neither forget that nor bring them back.
 name: Removal of members
 members: 5
+profile: kubeadm
 keys: 300
 workers: 4
 steps:

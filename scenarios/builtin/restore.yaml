@@ -1,5 +1,6 @@
 # A cluster is restored from a snapshot and from a database file. Each restored cluster is restarted, and is the source of the next restore.
 name: Restores
+profile: hash-checks
 keys: 300
 workers: 4
 steps:

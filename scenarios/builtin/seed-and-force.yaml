@@ -1,5 +1,6 @@
 # A cluster is recovered from one member, and the others join it. They get their data from a Raft snapshot or from the leader's log.
 name: Growth from a restored member and from a forced cluster
+profile: default
 keys: 300
 workers: 4
 steps:

@@ -2,6 +2,7 @@
 name: Changes to users and roles
 auth: true
 tls: true
+profile: jwt
 keys: 300
 workers: 4
 steps:

@@ -2,6 +2,7 @@
 # WAL. etcd purges the old file once a snapshot covers it, and looks for such files every 30 seconds.
 name: WAL rotation and purge
 etcd-flag: [max-wals=1, snapshot-count=100, quota-backend-bytes=128000000]
+profile: maintenance
 keys: 300
 workers: 4
 steps:

@@ -42,7 +42,7 @@ func (e *Explorer) searchClusters() (found []Rehearsal) {
 	const attempts = 100
 	for attempt := 0; attempt < attempts && len(found) < clusterCandidates; attempt++ {
 		r, err := e.drawCluster()
-		isFlawed := isSlow(r.Spec) || r.Spec.Auth && r.Spec.TLS
+		isFlawed := isSlow(r.Spec) || misusesProfile(r.Spec) || r.Spec.Auth && r.Spec.TLS
 		if err == nil && (!isFlawed || attempt >= attempts/2) {
 			found = append(found, r)
 		}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/faults"
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/scenario/profile"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
@@ -80,6 +81,8 @@ func dimensions() []Dimension {
 		always(Dimension{Name: "auth", Values: []string{"", on}}),
 		always(Dimension{Name: "tls", Values: []string{"", "", on}}),
 		always(Dimension{Name: "separate-wal", Values: []string{"", "", on}}),
+		// Half of the draws lack the authentication that JWT needs.
+		always(Dimension{Name: "profile", Values: slices.Sorted(slices.Values(append(profile.Names(), profile.JWT)))}),
 		{Name: "restore-members", Values: []string{"", "", "", "", "1", "3"}},
 		{Name: "bump-revision", Values: []string{"", "", "1000000000"}, since: "3.6"},
 		{Name: "snapshot-count", Etcd: true, Values: []string{"", "100"}, inSequences: []string{"", "", "100"}},
@@ -154,6 +157,12 @@ func isSlow(s spec.Spec) bool {
 	return s.ValueBytes > 1024 && (s.Workers > 8 || s.Workload == spec.Heavy)
 }
 
+// misusesProfile reports whether a profile has no effect, or can delay a member's shutdown by minutes. A leader asks a peer that does not
+// respond for the hashes of up to ten compactions, each with a timeout, and stops only afterward (server/etcdserver/corrupt.go).
+func misusesProfile(s spec.Spec) bool {
+	return s.Profile == profile.JWT && !s.Auth || s.Profile == profile.HashChecks && s.Workload == spec.Heavy
+}
+
 // flaws counts the reasons to avoid a valid rehearsal: it would be slow, would often have no verdict, or has a setting without effect.
 func flaws(s spec.Spec) (n int) {
 	fault := s.FaultTraits()
@@ -179,6 +188,7 @@ func flaws(s spec.Spec) (n int) {
 		// These workloads are slow: one writer must create many keys, or large values are written at a high rate.
 		s.Workers == 1 && s.Keys > 1000,
 		isSlow(s),
+		misusesProfile(s),
 		// These settings have no effect: there are no survivors to kill, only one member to lose, or no change in cluster size.
 		s.Survivors == spec.Killed && lost == s.Members,
 		s.Members == 1 && s.Lose != faults.All,
