@@ -47,6 +47,7 @@ func (d *Drill) startBehindRelay(ctx context.Context) (*appClients, *harness.Clu
 		return nil, nil, err
 	}
 	d.onClose(func() { _ = a.relay.Close() }) // fails only if a listener is already closed
+	d.appRelay = a.relay
 	d.clientURLs = a.relay.URLs()
 	for _, name := range layout.Names() {
 		a.endpoints = append(a.endpoints, d.clientURLs[name])

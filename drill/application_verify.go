@@ -114,6 +114,9 @@ func (a *appClients) readHealed(ctx context.Context, d *Drill, cluster *harness.
 // judge stores and judges the evidence. If the data is intact, it also compares the leased keys with those before the fault.
 func (a *appClients) judge(s *runState, evidence verify.Evidence) (leased report.LeasedKeys, err error) {
 	d := s.drill
+	if err := a.relay.Err(); err != nil {
+		return leased, err
+	}
 	evidence.Witness = verify.ByApplication
 	if s.verdict, err = storeAndJudge(d.folder, d.events, evidence, d.run.WorkDir()); err != nil {
 		return leased, err

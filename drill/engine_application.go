@@ -103,8 +103,8 @@ func (a applicationClients) followMembers() { a.app.relay.Admit(a.engine.cluster
 // not check the member lists, because the application may add members of its own.
 func (a applicationClients) afterAction(ctx context.Context, _ scenario.Step, state *scenario.State, caughtUp []string) error {
 	e := a.engine
-	if len(caughtUp) == 0 || e.state.Quorum() != scenario.Kept {
-		return nil
+	if err := a.app.relay.Err(); err != nil || len(caughtUp) == 0 || e.state.Quorum() != scenario.Kept {
+		return err
 	}
 	err := e.awaitQuorum(ctx, e.state)
 	if err == nil {

@@ -18,8 +18,6 @@ type process struct {
 	// mayExit is set before the process is stopped or killed. Member.exitExpected is set only afterward, which is too late for a request
 	// that is already waiting.
 	mayExit atomic.Bool
-	// frozen is set between the signals Freeze and Thaw.
-	frozen atomic.Bool
 }
 
 // allowExit notes that the member's current process, if any, is about to exit on purpose.

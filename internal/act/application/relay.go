@@ -1,62 +1,93 @@
 package application
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"net"
-	"net/url"
 	"slices"
-	"sync/atomic"
+	"sync"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/sys/presence"
 	"github.com/etcd-drill/etcd-drill/internal/sys/tcpproxy"
 )
 
 // Relay gives each member a client URL on loopback that outlives restarts and restores, and can keep the application's requests from the
 // cluster while it is verified. The zero value relays for no member.
+//
+// A URL behaves like the member's own port, whatever the fault: it accepts connections while the member's process listens, ignores them
+// while the member is unreachable, and refuses them otherwise.
 type Relay struct {
-	scheme  string
-	urls    map[string]string
-	proxies map[string]*tcpproxy.Proxy
-	routes  map[string]*atomic.Pointer[string] // for each proxy, the name of the member to which it forwards
-	cluster atomic.Pointer[harness.Cluster]
-	pinned  atomic.Pointer[map[string]string] // the members' own client URLs by name; nil unless Pin has been called
+	scheme string
+	urls   map[string]string
+	ctx    context.Context //nolint:containedctx // Close cancels it to end the waits for the members' exits
+	cancel context.CancelFunc
+	waits  sync.WaitGroup
 
-	held         bool     // from Hold until Admit
-	disconnected []string // the members whose requests are held even after Admit
+	mu        sync.Mutex
+	entrances map[string]*entrance // by member name; nil unless the relay is open
+	processes map[string]*process  // the most recently started ones, by member name
+	held      bool                 // from Hold until Admit
+	changed   chan struct{}        // closed and replaced by update
+	err       error
 }
 
-// StartRelay listens for each of the named members. It holds all requests until the first call to Admit.
+// entrance is the port behind one of a Relay's URLs.
+type entrance struct {
+	port  *tcpproxy.Port
+	proxy *tcpproxy.Proxy
+
+	// Relay.mu guards the fields below.
+	member       string
+	disconnected bool
+	connections  map[*connection]struct{}
+}
+
+// process is one start of a member.
+type process struct {
+	presence.Process                 // guarded by Relay.mu
+	member           *harness.Member // nil if the URL is pinned
+	pinnedURL        string
+}
+
+// StartRelay reserves a URL for each of the named members. It holds all requests until the first call to Admit.
 func StartRelay(ctx context.Context, names []string, useTLS bool) (*Relay, error) {
-	scheme := "http://"
-	if useTLS {
-		scheme = "https://"
+	r := &Relay{
+		scheme:    "http://",
+		urls:      map[string]string{},
+		entrances: map[string]*entrance{},
+		processes: map[string]*process{},
+		held:      true,
+		changed:   make(chan struct{}),
 	}
-	r := &Relay{scheme: scheme, urls: map[string]string{}, proxies: map[string]*tcpproxy.Proxy{}, held: true}
-	r.routes = map[string]*atomic.Pointer[string]{}
+	if useTLS {
+		r.scheme = "https://"
+	}
+	r.ctx, r.cancel = context.WithCancel(context.WithoutCancel(ctx))
 	if err := r.Listen(ctx, names); err != nil {
 		return nil, errors.Join(err, r.Close())
 	}
 	return r, nil
 }
 
-// Listen gives each named member a URL unless it has one, and adds it to the map that URLs has returned. Its requests are held until the
-// next call to Admit.
+// Listen gives each named member a URL unless it has one, and adds it to the map that URLs has returned.
 func (r *Relay) Listen(ctx context.Context, names []string) error {
 	for _, name := range names {
 		if r.urls[name] != "" {
 			continue
 		}
-		listener, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0") // every member's certificate is valid for this address
+		port, err := tcpproxy.Reserve(ctx) // every member's certificate is valid for its address
 		if err != nil {
-			return fmt.Errorf("listen for the clients of %s: %w", name, err)
+			return fmt.Errorf("reserve a port for the clients of %s: %w", name, err)
 		}
-		r.urls[name] = r.scheme + listener.Addr().String()
-		route := &atomic.Pointer[string]{}
-		route.Store(&name)
-		r.routes[name] = route
-		r.proxies[name] = tcpproxy.StartHeld(listener, func(ctx context.Context) (string, error) { return r.address(ctx, *route.Load()) })
+		r.urls[name] = r.scheme + port.Addr().String()
+		e := &entrance{port: port, member: name, connections: map[*connection]struct{}{}}
+		e.proxy = tcpproxy.StartRouted(port, func(ctx context.Context, client net.Conn) (tcpproxy.Gate, tcpproxy.Dial) {
+			return r.route(ctx, e, client)
+		})
+		r.update(func() { r.entrances[name] = e })
 	}
 	return nil
 }
@@ -71,92 +102,121 @@ func (r *Relay) Share(old, successor string) {
 // HandOver makes a member's URL lead to its successor from now on. The successor also inherits the effect of Disconnect.
 func (r *Relay) HandOver(old, successor string) {
 	r.Share(old, successor)
-	r.routes[old].Store(&successor)
-	r.routes[successor] = r.routes[old]
-	r.proxies[successor] = r.proxies[old]
 	delete(r.urls, old)
-	delete(r.routes, old)
-	delete(r.proxies, old)
-	if i := slices.Index(r.disconnected, old); i >= 0 {
-		r.disconnected[i] = successor
+	r.update(func() {
+		r.entrances[successor] = r.entrances[old]
+		r.entrances[successor].member = successor
+		delete(r.entrances, old)
+	})
+}
+
+// Follow makes the URLs lead to a cluster's members as soon as these run. It does not end a Hold.
+func (r *Relay) Follow(cluster *harness.Cluster) {
+	for _, m := range cluster.Members() {
+		presence.Of(m).Follow(func(state presence.Process) { r.update(func() { r.record(m, state) }) })
 	}
 }
 
-// address returns the current address of a member's client port.
-func (r *Relay) address(ctx context.Context, name string) (string, error) {
-	clientURL, err := r.clientURL(ctx, name)
-	if err != nil {
-		return "", err
+// record notes the state of a member's process. The caller must hold r.mu.
+func (r *Relay) record(m *harness.Member, state presence.Process) {
+	known := r.processes[m.Name()]
+	if known != nil && known.member == m && known.Start == state.Start {
+		known.Process = state
+		return
 	}
-	parsed, err := url.Parse(clientURL)
-	if err != nil {
-		return "", err
+	if !state.Listens() { // the member has not started yet, or has been replaced
+		return
 	}
-	return parsed.Host, nil
-}
-
-// clientURL returns a member's own client URL.
-func (r *Relay) clientURL(ctx context.Context, name string) (string, error) {
-	if pinned := r.pinned.Load(); pinned != nil {
-		return (*pinned)[name], nil
+	if known != nil {
+		known.Exited = true
 	}
-	m, err := r.cluster.Load().Member(name)
-	if err != nil {
-		return "", err
-	}
-	endpoint, err := m.Endpoint(ctx)
-	return endpoint.Client, err
+	r.processes[m.Name()] = &process{Process: state, member: m}
+	r.waits.Go(func() { _, _ = m.Wait(r.ctx) }) // Wait reports an exit to Follow, even if nobody has caused it
 }
 
 // Pin is like Admit for members that keep running at the given client URLs. The relay then no longer depends on the runtime, whose failure
 // would look like etcd's to the client.
 func (r *Relay) Pin(clientURLs map[string]string) {
-	r.pinned.Store(&clientURLs)
-	r.Admit(nil)
+	r.update(func() {
+		clear(r.processes)
+		for name, clientURL := range clientURLs {
+			r.processes[name] = &process{Process: presence.Process{Start: 1}, pinnedURL: clientURL}
+		}
+		r.held = false
+	})
 }
 
 // URLs returns the client URLs by member name. The members must advertise them, or clients that discover members would bypass the relay.
 func (r *Relay) URLs() map[string]string { return r.urls }
 
-// Hold delays all requests until Admit. It accepts connections, as a starting etcd does, because each refused connection would lengthen the
-// client's backoff.
-func (r *Relay) Hold() {
-	r.held = true
-	r.update()
-}
+// Hold delays all requests until Admit. The URL of a running member still accepts connections, as a starting etcd does.
+func (r *Relay) Hold() { r.update(func() { r.held = true }) }
 
-// Admit forwards the delayed and all later requests. New connections go to the given cluster.
+// Admit follows the given cluster, and forwards the delayed and all later requests.
 func (r *Relay) Admit(cluster *harness.Cluster) {
-	r.cluster.Store(cluster)
-	r.held = false
-	r.update()
+	r.Follow(cluster)
+	r.update(func() { r.held = false })
 }
 
-// Disconnect delays all traffic with the named members, including watch events, instead of with those from the previous call. Admit does
-// not end that. Hold, Admit and Disconnect must not be called concurrently.
+// Disconnect cuts the clients off from the named members, instead of from those of the previous call. It delays all traffic, including
+// watch events and the end of a connection, and ignores connection attempts. Admit does not end that.
 func (r *Relay) Disconnect(names []string) {
-	r.disconnected = slices.Clone(names)
-	r.update()
+	r.update(func() {
+		for name, e := range r.entrances {
+			e.disconnected = slices.Contains(names, name)
+		}
+	})
 }
 
-// update holds or releases each member's requests.
-func (r *Relay) update() {
-	for name, proxy := range r.proxies {
-		switch {
-		case slices.Contains(r.disconnected, name):
-			proxy.HoldAll()
-		case r.held:
-			proxy.Hold()
-		default:
-			proxy.Release()
+// update makes a change, and applies it to the ports and the connections. It does nothing unless the relay is open.
+func (r *Relay) update(change func()) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.entrances == nil {
+		return
+	}
+	change()
+	for name, e := range r.entrances {
+		mode := tcpproxy.Refuse
+		if p := r.processOf(e); e.disconnected || p.Unreachable() {
+			mode = tcpproxy.Ignore
+		} else if p.Listens() {
+			mode = tcpproxy.Accept
+		}
+		if err := e.port.SetMode(r.ctx, mode); err != nil {
+			r.err = cmp.Or(r.err, fmt.Errorf("listen for the clients of %s: %w", name, err))
+		}
+		for c := range e.connections {
+			c.update()
 		}
 	}
+	close(r.changed)
+	r.changed = make(chan struct{})
 }
 
-// Close closes the listeners and all connections.
+// processOf returns the process to which an entrance leads, which may not have started. The caller must hold r.mu.
+func (r *Relay) processOf(e *entrance) *process { return cmp.Or(r.processes[e.member], &process{}) }
+
+// Err returns an error if a URL has ever failed to accept connections for a running member.
+func (r *Relay) Err() error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.err
+}
+
+// Close frees the ports and closes all connections.
 func (r *Relay) Close() (err error) {
-	for _, proxy := range r.proxies {
-		err = errors.Join(err, proxy.Close())
+	r.mu.Lock()
+	entrances := r.entrances
+	r.entrances = nil
+	r.mu.Unlock()
+	if entrances == nil {
+		return nil
 	}
+	r.cancel()
+	for _, e := range entrances {
+		err = errors.Join(err, e.proxy.Close())
+	}
+	r.waits.Wait()
 	return err
 }

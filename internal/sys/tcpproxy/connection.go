@@ -73,7 +73,8 @@ func (q queue) next(ctx context.Context) (data []byte, more bool) {
 // connection.
 func (p *Proxy) proxy(client net.Conn) {
 	ctx, end := context.WithCancel(p.ctx)
-	c := &connection{proxy: p, gate: p.filter(ctx, client), end: end}
+	gate, dial := p.route(ctx, client)
+	c := &connection{proxy: p, gate: gate, end: end}
 	defer c.wg.Wait()
 	defer end()
 	context.AfterFunc(ctx, func() { _ = client.Close() })
@@ -86,7 +87,7 @@ func (p *Proxy) proxy(client net.Conn) {
 	var server net.Conn
 	err := c.gate(sending, Handshake)
 	if err == nil {
-		server, err = p.dial()
+		server, err = dial()
 	}
 	if err != nil {
 		resetOnClose(client)
@@ -123,9 +124,6 @@ func (c *connection) read(ctx context.Context, src net.Conn, d Direction, q queu
 func (c *connection) write(ctx context.Context, dst net.Conn, d Direction, q queue) {
 	for {
 		data, more := q.next(ctx)
-		if more && c.proxy.awaitRelease(d) != nil {
-			return
-		}
 		if c.gate(ctx, d) != nil {
 			resetOnClose(dst)
 			c.end()
@@ -141,7 +139,7 @@ func (c *connection) write(ctx context.Context, dst net.Conn, d Direction, q que
 	}
 }
 
-// Reset aborts a connection that a Filter was called with. The proxy then closes its connection to the server.
+// Reset aborts a connection that a Filter or a Route was called with. The proxy then closes its connection to the server.
 func Reset(client net.Conn) {
 	resetOnClose(client)
 	_ = client.Close() // fails only if the connection has already ended

@@ -1,5 +1,5 @@
 // Package tcpproxy forwards TCP connections to a server, with optional latency and filtering. It simulates a slow or partitioned
-// network without privileges, and keeps an application from a cluster that is being verified.
+// network without privileges, and gives an application addresses that outlive the servers behind them.
 package tcpproxy
 
 import (
@@ -9,7 +9,6 @@ import (
 	"net"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"time"
 )
 
@@ -26,16 +25,13 @@ const (
 
 // Proxy is a TCP proxy in front of one server. It is safe for concurrent use.
 type Proxy struct {
-	listener  net.Listener
-	server    func(context.Context) (string, error)
-	filter    Filter
-	ctx       context.Context //nolint:containedctx // Close cancels it to close all connections
-	cancel    context.CancelFunc
-	wg        sync.WaitGroup
-	delay     atomic.Pointer[delaySetting]
-	delayed   atomic.Int64
-	requests  barrier
-	responses barrier
+	listener net.Listener
+	route    Route
+	ctx      context.Context //nolint:containedctx // Close cancels it to close all connections
+	cancel   context.CancelFunc
+	wg       sync.WaitGroup
+	delay    atomic.Pointer[delaySetting]
+	delayed  atomic.Int64
 }
 
 // Delay is a latency range. Each chunk of data is delayed by a random duration between Min and Max, but chunks are never reordered.
@@ -68,6 +64,12 @@ type Gate func(ctx context.Context, d Direction) error
 // A Filter returns the Gate for a new connection. The context is done when the connection has ended.
 type Filter func(ctx context.Context, client net.Conn) Gate
 
+// A Dial connects to the server of one connection. If it returns an error, the proxy resets the connection.
+type Dial func() (net.Conn, error)
+
+// A Route is like a Filter, and also chooses the connection's server.
+type Route func(ctx context.Context, client net.Conn) (Gate, Dial)
+
 // PassAll is a Filter that blocks nothing.
 func PassAll(context.Context, net.Conn) Gate {
 	return func(context.Context, Direction) error { return nil }
@@ -80,61 +82,18 @@ func Start(listener net.Listener, server string) *Proxy {
 
 // StartFiltered is like Start, but forwards only what the filter admits.
 func StartFiltered(listener net.Listener, server string, filter Filter) *Proxy {
-	p := start(listener, func(context.Context) (string, error) { return server, nil }, filter)
-	p.Release()
-	return p
+	return StartRouted(listener, func(ctx context.Context, client net.Conn) (Gate, Dial) {
+		return filter(ctx, client), func() (net.Conn, error) { return new(net.Dialer).DialContext(ctx, "tcp", server) }
+	})
 }
 
-// StartHeld is like Start followed by Hold, and calls server for the address of each connection.
-func StartHeld(listener net.Listener, server func(context.Context) (string, error)) *Proxy {
-	return start(listener, server, PassAll)
-}
-
-func start(listener net.Listener, server func(context.Context) (string, error), filter Filter) *Proxy {
-	p := &Proxy{listener: listener, server: server, filter: filter}
-	p.Hold()
+// StartRouted is like StartFiltered, for connections that do not all have the same server.
+func StartRouted(listener net.Listener, route Route) *Proxy {
+	p := &Proxy{listener: listener, route: route}
 	p.ctx, p.cancel = context.WithCancel(context.Background())
 	p.delay.Store(&delaySetting{replaced: make(chan struct{})})
 	p.wg.Go(p.accept)
 	return p
-}
-
-// Hold keeps new connections, and the data that clients send, from the server until Release. The server's data is still forwarded.
-func (p *Proxy) Hold() {
-	p.requests.lower()
-	p.responses.raise()
-}
-
-// HoldAll is like Hold, but also keeps the server's data from the clients.
-func (p *Proxy) HoldAll() {
-	p.requests.lower()
-	p.responses.lower()
-}
-
-// Release ends a Hold or a HoldAll.
-func (p *Proxy) Release() {
-	p.requests.raise()
-	p.responses.raise()
-}
-
-// awaitRelease blocks while the proxy holds the data in a direction. It returns an error if the proxy is closed.
-func (p *Proxy) awaitRelease(d Direction) error {
-	if d == ToClient {
-		return p.responses.await(p.ctx)
-	}
-	return p.requests.await(p.ctx)
-}
-
-// dial connects to the server once the proxy admits clients.
-func (p *Proxy) dial() (net.Conn, error) {
-	if err := p.awaitRelease(ToServer); err != nil {
-		return nil, err
-	}
-	address, err := p.server(p.ctx)
-	if err != nil {
-		return nil, err
-	}
-	return new(net.Dialer).DialContext(p.ctx, "tcp", address)
 }
 
 // SetDelay changes the delay for data that arrives from now on, releases the data that the previous delay holds, and resets the Delayed
@@ -148,15 +107,7 @@ func (p *Proxy) SetDelay(d Delay) {
 func (p *Proxy) Delayed() int { return int(p.delayed.Load()) }
 
 // StopListening frees the proxy's port. Open connections continue.
-func (p *Proxy) StopListening() {
-	// Closing is not enough, because a child process that is being started has a copy of the descriptor.
-	if listener, ok := p.listener.(syscall.Conn); ok {
-		if raw, err := listener.SyscallConn(); err == nil {
-			_ = raw.Control(func(fd uintptr) { _ = syscall.Shutdown(int(fd), syscall.SHUT_RDWR) }) // only Linux supports this
-		}
-	}
-	_ = p.listener.Close() // fails only if it is already closed
-}
+func (p *Proxy) StopListening() { stopListening(p.listener) }
 
 // Close closes the listener and all connections.
 func (p *Proxy) Close() error {
