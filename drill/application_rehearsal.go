@@ -39,14 +39,14 @@ func (a *applicationRehearsal) run(ctx context.Context) (err error) {
 		return err
 	}
 	leased, err := a.recoverAndVerify(ctx)
-	if err != nil || a.verdict.Outcome != verify.Intact {
+	if err != nil || a.verdict.Outcome != verify.Intact && !verify.LacksOnlyFence(a.verdict) {
 		return err
 	}
-	err = a.script.checkRecovery(ctx, a.clients)
+	err = a.script.checkRecovery(ctx, a.clients, &a.runState)
 	if a.script.result != nil {
 		a.script.result.Leased = leased
 	}
-	if err != nil {
+	if err != nil || a.verdict.Outcome != verify.Intact {
 		return err
 	}
 	a.runUserCheck(ctx)
@@ -112,18 +112,20 @@ func (a *applicationRehearsal) fail(ctx context.Context) (err error) {
 }
 
 // recoverAndVerify recovers the cluster with the spec's recovery method. Without quorum, the application's requests wait until the members
-// have been verified.
-func (a *applicationRehearsal) recoverAndVerify(ctx context.Context) (report.LeasedKeys, error) {
+// have been read.
+func (a *applicationRehearsal) recoverAndVerify(ctx context.Context) (_ report.LeasedKeys, err error) {
 	rec := &a.recovery
 	if rec.Outage.LostQuorum() {
 		a.clients.relay.Hold()
 	}
 	defer func() {
-		cluster := a.cluster
-		if rec.Restored != nil && rec.Restored.Cluster != nil {
-			cluster = rec.Restored.Cluster
+		switch {
+		case err == nil:
+		case rec.Restored != nil && rec.Restored.Cluster != nil: // the script's stop step may need etcd
+			a.clients.admit(rec.Restored.Cluster)
+		default:
+			a.clients.admit(a.cluster)
 		}
-		a.clients.admit(cluster)
 	}()
 	if a.drill.spec.Route == recovery.RouteRestart {
 		if err := a.restart(ctx); err != nil {
@@ -183,5 +185,8 @@ func (a *applicationRehearsal) report(runErr error) Report {
 	out := a.newReport(runErr)
 	a.script.describe(&out)
 	out.RTO = out.RTO.Without(a.outageStep) // it stands for the operator's response time
+	if a.script.result != nil && a.recovery.Outage.LostQuorum() {
+		out.RTO.ClientsWaited = a.clients.admittedAt.Sub(a.recovery.Outage.SignalAt)
+	}
 	return a.finishReport(out, runErr)
 }

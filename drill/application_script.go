@@ -2,11 +2,13 @@ package drill
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/etcd-drill/etcd-drill/internal/act/application"
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
 // appScript calls Options.App, and keeps its result for the report.
@@ -71,13 +73,18 @@ func (s *appScript) checkBeforeFault(ctx context.Context) error {
 	return nil
 }
 
-// checkRecovery sets the result, after the cluster has been verified and the clients have been admitted.
-func (s *appScript) checkRecovery(ctx context.Context, clients *appClients) error {
+// checkRecovery follows the admission of the clients. It checks the application while a fencing check is still running, and sets the result
+// unless the run's verdict then shows that etcd may be to blame.
+func (s *appScript) checkRecovery(ctx context.Context, clients *appClients, run *runState) error {
 	checker, err := s.repeating(application.Check)
 	if err != nil {
+		return errors.Join(err, run.awaitFence())
+	}
+	result := checker.Recovery(collecting(ctx, "application"), clients.admittedAt)
+	if err := run.awaitFence(); err != nil || run.verdict.Outcome != verify.Intact {
 		return err
 	}
-	s.result = new(checker.Recovery(collecting(ctx, "application"), clients.admittedAt))
+	s.result = &result
 	return context.Cause(ctx)
 }
 

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
@@ -15,7 +16,6 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/collect"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
-	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
 // keysAndHash is the extent to which the members of an application's cluster are read. HashKV covers the history.
@@ -28,36 +28,70 @@ func (d *Drill) appReader() collect.Reader {
 	return reader
 }
 
-// verifyRestored compares the restored members with the backup, and checks that an old member cannot join them. It sets the run's verdict,
+// verifyRestored reads the restored members, admits the application, and compares the members with the backup. It sets the run's verdict,
 // and returns how the leased keys have changed. The leases cannot have started to count down before startedAt.
-func (a *appClients) verifyRestored(ctx context.Context, s *runState, startedAt time.Time) (report.LeasedKeys, error) {
+//
+// The fencing check takes seconds, which would lengthen the outage and use up the leases. If nothing else is wrong, it therefore continues
+// in the background, and the verdict is inconclusive until s.awaitFence returns.
+func (a *appClients) verifyRestored(ctx context.Context, s *runState, startedAt time.Time) (_ report.LeasedKeys, err error) {
 	d := s.drill
 	rec := s.recovery
 	cluster := rec.Restored.Cluster
 	evidence := d.outageRestoreEvidence(rec)
+	evidence.Witness = verify.ByApplication
 	evidence.LastRevision = a.highest
 	if rec.kept != (keptWrites{}) {
 		evidence.LastRevision = a.lastRevision() // an earlier cluster may have had higher ones
 		evidence.Required = evidence.Required.With(verify.CheckRevision)
 	}
 	reader := d.appReader()
-	contents, err := reader.Source(collecting(ctx, "backup"), rec.Source, evidence.Source)
-	if err != nil {
+	if evidence.Restored, err = reader.Members(collecting(ctx, "members"), cluster, rec.readAt(), keysAndHash); err == nil {
+		reader.States(collecting(ctx, "states"), cluster, evidence.Restored, startedAt)
+		d.readVersions(ctx, cluster, rec.Plan.Version, &evidence)
+	}
+	a.admit(cluster)
+	rec.Restored.inUse = true
+	if err := cmp.Or(err, a.relay.Err()); err != nil {
 		return report.LeasedKeys{}, fmt.Errorf("collect evidence: %w", err)
 	}
-	rec.Restored.unrenewedLeases = contents.Leases
-	read := d.fencedReading(rec, &evidence)
-	read.reader = reader
-	read.extent = keysAndHash
-	read.readBackup = func(context.Context, recovery.Source, *verify.Source) (recovery.Contents, error) {
-		return contents, nil
-	}
-	if _, err := read.readInto(ctx, &evidence); err != nil {
+	backup := reading{reader: reader, backup: rec.Source, readTools: d.readBackupTools}
+	if _, err := backup.readInto(ctx, &evidence); err != nil {
 		return report.LeasedKeys{}, err
 	}
-	reader.States(collecting(ctx, "states"), cluster, evidence.Restored, startedAt)
-	d.readVersions(ctx, cluster, rec.Plan.Version, &evidence)
-	return a.judge(s, evidence)
+	if err := d.folder.WriteEvidence(evidence); err != nil {
+		return report.LeasedKeys{}, err
+	}
+	if s.verdict, err = d.folder.JudgeAndStore(d.run.WorkDir()); err != nil {
+		return report.LeasedKeys{}, err
+	}
+	leased, err := a.compareWithBefore(s, evidence, verify.LacksOnlyFence(s.verdict))
+	s.startFence(ctx, evidence)
+	if err != nil || !verify.LacksOnlyFence(s.verdict) {
+		err = errors.Join(err, s.awaitFence())
+	}
+	return leased, err
+}
+
+// startFence runs the fencing check in the background, and then judges the evidence with its result.
+func (s *runState) startFence(ctx context.Context, evidence verify.Evidence) {
+	d := s.drill
+	rec := s.recovery
+	fencing := sync.OnceValues(func() (verify.Verdict, error) {
+		if err := d.checkFence(ctx, rec, &evidence, nil); err != nil {
+			return verify.Verdict{}, fmt.Errorf("collect evidence: %w", err)
+		}
+		return storeAndJudge(d.folder, d.events, evidence, d.run.WorkDir())
+	})
+	s.fencing = fencing
+	go fencing() //nolint:errcheck // awaitFence gets the same results
+}
+
+// awaitFence waits for the fencing check that startFence has started, if any, and updates the verdict.
+func (s *runState) awaitFence() error {
+	if s.fencing == nil {
+		return nil
+	}
+	return s.updateVerdict(s.fencing())
 }
 
 // lastRevision returns a revision that the current cluster is known to have committed.
@@ -69,11 +103,25 @@ func (a *appClients) lastRevision() int64 {
 }
 
 // verifyHealed is like verifyRestored for a cluster that continues under its old ID. It compares the members with each other.
-func (a *appClients) verifyHealed(ctx context.Context, s *runState, healed Healed) (_ report.LeasedKeys, err error) {
+func (a *appClients) verifyHealed(ctx context.Context, s *runState, healed Healed) (report.LeasedKeys, error) {
 	d := s.drill
+	evidence, err := a.healedEvidence(ctx, d, healed)
+	a.admit(healed.Cluster)
+	if err := cmp.Or(err, a.relay.Err()); err != nil {
+		return report.LeasedKeys{}, err
+	}
+	d.readVersions(ctx, healed.Cluster, "", &evidence)
+	if s.verdict, err = storeAndJudge(d.folder, d.events, evidence, d.run.WorkDir()); err != nil {
+		return report.LeasedKeys{}, err
+	}
+	return a.compareWithBefore(s, evidence, s.verdict.Outcome == verify.Intact)
+}
+
+// healedEvidence returns the evidence for verifyHealed that the application's requests could affect.
+func (a *appClients) healedEvidence(ctx context.Context, d *Drill, healed Healed) (_ verify.Evidence, err error) {
 	if !healed.Canary.Acknowledged {
 		if healed.Canary, err = d.awaitServing(ctx, healed.Cluster, nil); err != nil {
-			return report.LeasedKeys{}, d.classifyFailure(ctx, err)
+			return verify.Evidence{}, d.classifyFailure(ctx, err)
 		}
 	}
 	a.written = a.written || healed.Canary.Revision > a.started
@@ -83,12 +131,10 @@ func (a *appClients) verifyHealed(ctx context.Context, s *runState, healed Heale
 	if evidence.Demands.NoLoss {
 		evidence.Required = evidence.Required.With(verify.CheckRevision)
 	}
+	evidence.Witness = verify.ByApplication
 	evidence.LastRevision = a.lastRevision()
-	if err := a.readHealed(ctx, d, healed.Cluster, &evidence); err != nil {
-		return report.LeasedKeys{}, err
-	}
-	d.readVersions(ctx, healed.Cluster, "", &evidence)
-	return a.judge(s, evidence)
+	err = a.readHealed(ctx, d, healed.Cluster, &evidence)
+	return evidence, err
 }
 
 // readHealed reads all members at the revision of the first write. If the application's compactions prevent that, its requests are
@@ -111,17 +157,11 @@ func (a *appClients) readHealed(ctx context.Context, d *Drill, cluster *harness.
 	}
 }
 
-// judge stores and judges the evidence. If the data is intact, it also compares the leased keys with those before the fault.
-func (a *appClients) judge(s *runState, evidence verify.Evidence) (leased report.LeasedKeys, err error) {
+// compareWithBefore follows the verification of a recovery. It notes the revisions and, if the data is intact, compares the leased keys
+// with those before the fault.
+func (a *appClients) compareWithBefore(s *runState, evidence verify.Evidence, isIntact bool) (leased report.LeasedKeys, err error) {
 	d := s.drill
-	if err := a.relay.Err(); err != nil {
-		return leased, err
-	}
-	evidence.Witness = verify.ByApplication
-	if s.verdict, err = storeAndJudge(d.folder, d.events, evidence, d.run.WorkDir()); err != nil {
-		return leased, err
-	}
-	if s.verdict.Outcome == verify.Intact && a.before != nil {
+	if isIntact && a.before != nil {
 		recovered := d.folder.Keyspace(cmp.Or(evidence.Reference(), artifacts.BackupName))
 		leased, err = a.before.CompareLeased(recovered, evidence.Demands.NoLoss)
 	}

@@ -113,28 +113,51 @@ func (a applicationClients) afterAction(ctx context.Context, _ scenario.Step, st
 	return e.blame(ctx, state, err)
 }
 
+// mayProlongOutage is false, because the application's leases and timeouts make the length of an outage part of the test.
+func (applicationClients) mayProlongOutage() bool { return false }
+
+func (applicationClients) afterHealing(rto *report.RTO) { rto.ClientsWaited = time.Since(rto.SignalAt) }
+
 func (a applicationClients) stopForRecovery(context.Context) error {
 	a.app.relay.Hold()
 	return nil
 }
 
 func (a applicationClients) verifyRestored(ctx context.Context, startedAt time.Time) error {
-	return a.verified(a.app.verifyRestored(ctx, &a.engine.history.runState, startedAt))
+	h := a.engine.history
+	leased, err := a.app.verifyRestored(ctx, &h.runState, startedAt)
+	a.noteAdmission()
+	if judgedErr := a.verified(leased, err); err != nil || !verify.LacksOnlyFence(h.verdict) {
+		return judgedErr
+	}
+	h.verified = true // closeHistory waits for the fencing check
+	return nil
 }
 
 func (a applicationClients) verifyHealed(ctx context.Context, healed Healed) error {
+	defer a.noteAdmission()
 	return a.verified(a.app.verifyHealed(ctx, &a.engine.history.runState, healed))
 }
 
 func (a applicationClients) verifySurviving(ctx context.Context, healed Healed) error {
-	a.engine.history.recovery.Restored = &RestoredCluster{Cluster: a.engine.cluster}
-	return a.verifyHealed(ctx, healed)
+	h := a.engine.history
+	h.recovery.Restored = &RestoredCluster{Cluster: a.engine.cluster}
+	return a.verified(a.app.verifyHealed(ctx, &h.runState, healed))
 }
 
-// verified takes the results of a verification, and lets the application reach the cluster.
+// noteAdmission ends the clients' wait for the last recovery, during which their requests were held.
+func (a applicationClients) noteAdmission() {
+	for _, step := range slices.Backward(a.engine.story) {
+		if step.Recovery != nil {
+			step.Recovery.RTO.ClientsWaited = a.app.admittedAt.Sub(step.Recovery.RTO.SignalAt)
+			return
+		}
+	}
+}
+
+// verified takes the results of a verification.
 func (a applicationClients) verified(leased report.LeasedKeys, err error) error {
 	e := a.engine
-	a.app.admit(e.cluster)
 	e.step().Leased = leased
 	if err == nil {
 		e.step().Revisions = a.app.revisions
@@ -148,7 +171,7 @@ func (applicationClients) finalStep() string { return "heal and verify the clust
 
 func (a applicationClients) finish(context.Context) error {
 	a.app.relay.Disconnect(nil)
-	return nil
+	return a.engine.history.finishVerification()
 }
 
 func (applicationClients) describe(out *Report) { withoutWorkload(out) }
@@ -203,9 +226,10 @@ func (s *scriptClients) call(ctx context.Context, name string) error {
 
 // finish also decides whether the application has recovered.
 func (s *scriptClients) finish(ctx context.Context) error {
-	if err := s.applicationClients.finish(ctx); err != nil || s.script.result != nil {
-		return err
+	if s.script.result != nil {
+		return s.applicationClients.finish(ctx)
 	}
+	s.app.relay.Disconnect(nil)
 	if _, err := s.app.readKeys(ctx, s.engine.cluster.Members()[0]); err != nil {
 		return err
 	}
@@ -213,5 +237,9 @@ func (s *scriptClients) finish(ctx context.Context) error {
 		return errors.New("the application wrote nothing to etcd, so the scenario would prove nothing. " +
 			"Add the step \"app: change\", and make the script change a key at $ETCDCTL_ENDPOINTS")
 	}
-	return s.script.checkRecovery(ctx, s.app)
+	h := s.engine.history
+	if err := s.script.checkRecovery(ctx, s.app, &h.runState); err != nil {
+		return err
+	}
+	return h.finishVerification()
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/faults"
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/scenario"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
@@ -29,6 +30,11 @@ type clients interface {
 	followMembers()
 	// afterAction follows an elementary step, and the wait for the members that have caught up. state says whether etcd must succeed.
 	afterAction(ctx context.Context, step scenario.Step, state *scenario.State, caughtUp []string) error
+
+	// mayProlongOutage reports whether a recovery may first take the time to observe the loss of quorum.
+	mayProlongOutage() bool
+	// afterHealing follows the first write after steps have healed a loss of quorum, and can add to that recovery's times.
+	afterHealing(rto *report.RTO)
 
 	// stopForRecovery keeps the clients away from a cluster that is about to be replaced.
 	stopForRecovery(ctx context.Context) error

@@ -72,6 +72,7 @@ func (f *fixture) Endpoints() map[string]string {
 
 // Member returns a member of the current cluster.
 func (f *fixture) Member(name string) (*harness.Member, error) {
+	f.awaitFence() // the test may disturb the member
 	cluster := cmp.Or(f.steps.engine.cluster, f.first)
 	member, err := cluster.Member(name)
 	if err != nil {
@@ -80,8 +81,16 @@ func (f *fixture) Member(name string) (*harness.Member, error) {
 	return member, nil
 }
 
+// awaitFence waits for the fencing check of the last restore, if it is still running. The next step or the end of the test reports a failure.
+func (f *fixture) awaitFence() {
+	if h := f.steps.engine.history; h != nil {
+		_ = h.finishVerification() // closeHistory gets the same error
+	}
+}
+
 // Report describes the steps so far, with the verdict of the last history that has one.
 func (f *fixture) Report() Report {
+	f.awaitFence()
 	soFar := *f.steps
 	for _, h := range f.steps.engine.histories {
 		if h.verdict.Outcome != "" {
@@ -221,7 +230,7 @@ func (f *fixture) CopyDB(ctx context.Context) (recovery.Source, error) {
 		return recovery.Source{}, errNoOutage
 	}
 	f.relay.Hold() // pending requests would delay the shutdown
-	if e.loss != nil {
+	if e.hasLossToObserve() {
 		if err := f.observe(ctx, scenario.ExpectNoQuorum); err != nil {
 			return recovery.Source{}, err
 		}
@@ -257,13 +266,19 @@ func (f *fixture) Heal(ctx context.Context) (application.Recovery, error) {
 		return application.Recovery{}, fmt.Errorf("%w: too many members have lost their data to regain quorum. Call Restore", ErrUsage)
 	case f.hasWorkload:
 		return application.Recovery{}, f.do(ctx, e.state.Ending()...)
-	case e.loss != nil:
+	}
+	isHeld := e.loss != nil
+	if isHeld {
 		f.relay.Hold()
 	}
 	if err := f.do(ctx, e.state.Ending()...); err != nil {
 		return application.Recovery{}, err
 	}
-	return f.result(e.verifySurvivingCluster(ctx))
+	err := e.verifySurvivingCluster(ctx)
+	if isHeld {
+		applicationClients{engine: e, app: f.appClients}.noteAdmission()
+	}
+	return f.result(err)
 }
 
 // Restore implements application.Cluster.
@@ -283,6 +298,9 @@ func (f *fixture) Restore(ctx context.Context, backup recovery.Source, bump bool
 // result takes the error of a step that has verified the history.
 func (f *fixture) result(err error) (application.Recovery, error) {
 	e := f.steps.engine
+	if err == nil {
+		err = e.history.finishVerification()
+	}
 	if err != nil {
 		return application.Recovery{}, err
 	}
@@ -348,7 +366,7 @@ func (f *fixture) checkReadable(ctx context.Context) error {
 }
 
 // Abandon is like Finish for an application's test, which may end during an outage. It heals and verifies nothing, so the report has a
-// verdict only if the last step has verified the cluster.
+// verdict only if the last step has verified the cluster. It returns an error if that step's fencing check does not pass.
 func (f *fixture) Abandon(ctx context.Context) (Report, error) {
 	e := f.steps.engine
 	if e.original == nil {
@@ -356,5 +374,10 @@ func (f *fixture) Abandon(ctx context.Context) (Report, error) {
 	}
 	e.finished = e.history != nil && e.history.verified
 	e.leftUnrestored = f.NeedsRestore()
-	return f.drill.execute(ctx, f.steps, nil)
+	var fenceErr error
+	if e.finished {
+		fenceErr = e.history.finishVerification()
+	}
+	result, err := f.drill.execute(ctx, f.steps, nil)
+	return result, cmp.Or(err, fenceErr)
 }

@@ -1,6 +1,7 @@
 package drill
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -38,7 +39,7 @@ type scenarioHistory struct {
 
 	backup namedBackup // the one that its recovery restores, if any
 
-	verified bool   // it has been found intact, so the next step needs a new history
+	verified bool   // it has been found intact, perhaps still without the fencing check, so the next step needs a new history
 	lastStep string // set when it is closed
 }
 
@@ -213,6 +214,9 @@ func (e *engine) closeHistory(ctx context.Context, runErr error) error {
 	if h == nil {
 		return runErr
 	}
+	if err := h.finishVerification(); !errors.Is(err, errJudged) {
+		runErr = cmp.Or(runErr, err)
+	}
 	e.history = nil
 	h.lastStep = e.position + e.installer.describe()
 	d := h.drill
@@ -267,6 +271,15 @@ func (h *scenarioHistory) setVerdict(verdict verify.Verdict, err error) error {
 	}
 	h.verified = true
 	return nil
+}
+
+// finishVerification is like setVerdict for the fencing check that continues after a restore with an application, if there is one. Call it
+// before anything disturbs the members.
+func (h *scenarioHistory) finishVerification() error {
+	if h.fencing == nil {
+		return nil
+	}
+	return h.setVerdict(h.fencing())
 }
 
 // verifySurvivingCluster ends a history without a recovery. The cluster must be healthy.

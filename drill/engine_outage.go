@@ -32,6 +32,7 @@ type quorumLoss struct {
 
 	proof     faults.Proof // zero until the loss has been observed
 	survivors []string     // the members that were observed
+	isExcused bool         // a recovery has started without the observation, so as not to prolong the outage
 }
 
 // start returns the time from which the recovery is measured.
@@ -71,11 +72,13 @@ func (l *quorumLoss) outage(cluster *harness.Cluster, left remains, saved *oldDa
 	if l != nil {
 		described = &faults.Outage{
 			Fault:     string(scenario.Partition), // a cut is a partial one
-			Target:    faults.All,                 // the evidence then demands a loss of quorum
 			Victims:   l.cause.Target,
 			Survivors: l.survivors,
 			SignalAt:  l.since,
 			Proof:     l.proof,
+		}
+		if !l.isExcused {
+			described.Target = faults.All // the evidence then demands a loss of quorum
 		}
 		if l.cause.Verb == scenario.Inject {
 			described.Fault = l.cause.Fault.Name()
@@ -108,11 +111,17 @@ func (e *engine) excludeFromRecovery(length time.Duration) {
 	}
 }
 
+// hasLossToObserve reports whether there is a loss of quorum that a recovery must observe first. An application does not wait for that,
+// unless no member is running, in which case the observation takes no time.
+func (e *engine) hasLossToObserve() bool {
+	isAffordable := e.clients.mayProlongOutage() || len(e.state.Running()) == 0
+	return e.loss != nil && !e.loss.proof.Lost && isAffordable
+}
+
 // endsUnobservedLoss reports whether an elementary step heals a loss of quorum that must be observed first, as every recovery in a
 // rehearsal does. The observation takes seconds, so it must not prolong an outage whose length the scenario has specified.
 func (e *engine) endsUnobservedLoss(step scenario.Step) bool {
-	needsObservation := e.loss != nil && !e.loss.proof.Lost && !e.loss.isTimed
-	if step.Verb != scenario.Heal || !needsObservation {
+	if step.Verb != scenario.Heal || !e.hasLossToObserve() || e.loss.isTimed {
 		return false
 	}
 	healed := e.state.Clone()
@@ -182,6 +191,9 @@ func (e *engine) recordHealing(loss *quorumLoss, startedAt time.Time, isComplete
 	recovered := &report.ScenarioRecovery{QuorumLost: true, RTO: report.NewRTO(loss.start(), parts)}
 	recovered.RTO.SignalAt = loss.since
 	recovered.RTO.Parts = loss.separateBackups(recovered.RTO.Parts)
+	if isComplete {
+		e.clients.afterHealing(&recovered.RTO)
+	}
 	e.step().Recovery = recovered
 	e.outages[len(e.story)-1] = loss.evidence()
 }

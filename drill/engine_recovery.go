@@ -105,10 +105,12 @@ func (e *engine) replaceCluster(ctx context.Context, step scenario.Step) (err er
 	if ongoing := e.unrecovered(); ongoing != nil {
 		start = ongoing.start()
 	}
-	if e.loss != nil {
+	if e.hasLossToObserve() {
 		if err := e.expectNoQuorum(ctx); err != nil {
 			return err
 		}
+	} else if e.loss != nil {
+		e.loss.isExcused = !e.loss.proof.Lost
 	}
 	rec.Outage = e.outage()
 	if err := d.events.EmitAt(start, EventSignalled, "%s", rec.Outage.Fault); err != nil {

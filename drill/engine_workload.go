@@ -9,6 +9,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/act/admin"
 	"github.com/etcd-drill/etcd-drill/internal/act/request"
 	"github.com/etcd-drill/etcd-drill/internal/load"
+	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/scenario"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
@@ -99,6 +100,11 @@ func (w workloadClients) followMembers() {
 func (w workloadClients) afterAction(ctx context.Context, step scenario.Step, _ *scenario.State, _ []string) error {
 	return w.engine.checkMemberLists(ctx, step)
 }
+
+func (workloadClients) mayProlongOutage() bool { return true }
+
+// afterHealing adds nothing, because the workload measures its own gap in writes.
+func (workloadClients) afterHealing(*report.RTO) {}
 
 func (w workloadClients) stopForRecovery(ctx context.Context) (err error) {
 	h := w.engine.history

@@ -24,7 +24,7 @@ import (
 // reading describes which data to read from a recovered cluster.
 type reading struct {
 	reader  collect.Reader
-	cluster *harness.Cluster
+	cluster *harness.Cluster // nil if the members have already been read
 	at      collect.ReadPoint
 	// extent returns how much to read from the member with the given index. If it is nil, everything is read.
 	extent func(member int) verify.Extent
@@ -68,13 +68,15 @@ func (r reading) readInto(ctx context.Context, evidence *verify.Evidence) (recov
 	if evidence.Source != nil && r.reader.Large {
 		r.reader.SourceRead = sourceRead
 	}
-	group.Go(func() (err error) {
-		evidence.Restored, err = r.reader.Members(collecting(ctx, "members"), r.cluster, r.at, r.extent)
-		if err == nil && r.afterMembers != nil {
-			err = r.afterMembers()
-		}
-		return err
-	})
+	if r.cluster != nil {
+		group.Go(func() (err error) {
+			evidence.Restored, err = r.reader.Members(collecting(ctx, "members"), r.cluster, r.at, r.extent)
+			if err == nil && r.afterMembers != nil {
+				err = r.afterMembers()
+			}
+			return err
+		})
+	}
 	if evidence.Source != nil {
 		group.Go(func() (err error) {
 			if contents, err = r.readBackup(collecting(ctx, "backup"), r.backup, evidence.Source); err == nil {

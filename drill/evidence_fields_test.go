@@ -126,7 +126,7 @@ func otherFields() map[string]string {
 		"Member":         "Extent HashKV HashFrom NoHash Compacted Age Unread",
 		"Gap":            "Answered",
 		"Identity":       "Fresh OldCluster OldMembers PlannedCluster PlannedMembers Unplanned Rejoined",
-		"Fence":          "OldMember SizeOne SetAside Removed OldEnded OldSaid OldLed OldServed Answers",
+		"Fence":          "OldMember SizeOne SetAside InUse Removed OldEnded OldSaid OldLed OldServed Answers",
 		"FenceAnswer":    "Member ToOldID ToNewID StreamToOldID StreamToNewID Unchanged Change",
 		"Watch":          "Name Last Made Until Heard FirstHeard Clusters Cancelled Failure Caches Differences DifferingKeys",
 		"Clients":        "Transactions Unchecked Invalid Denied PermissionsUnchecked Violations Etcd TolerateKnownBugs",

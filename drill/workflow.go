@@ -103,6 +103,8 @@ type runState struct {
 	recovery  Recovery
 	verdict   verify.Verdict   // zero until the run has been judged
 	userCheck *report.OwnCheck // nil unless Options.Verify is set
+
+	fencing func() (verify.Verdict, error) // waits for the check that startFence has started; otherwise nil
 }
 
 func (s *runState) judge(ctx context.Context, runErr error) error {

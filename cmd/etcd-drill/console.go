@@ -32,6 +32,7 @@ type console struct {
 	details   func() string // returns live details for the current phase; may be nil
 	since     time.Time     // start of the current phase
 	lastShown time.Time     // time of the last output
+	isMuted   bool          // events are ignored
 }
 
 // eraseLine moves the cursor to the first column and erases the line.
@@ -93,6 +94,9 @@ func (c *console) event(e drill.Event) {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if c.isMuted {
+		return
+	}
 	if !c.terminal && isBrief(e.Name) {
 		c.text = text
 		c.since = time.Now()
@@ -184,6 +188,20 @@ func (c *console) pause() {
 		io.WriteString(c.out, eraseLine) //nolint:errcheck // a failed write to standard error cannot be reported
 	}
 	c.text = ""
+}
+
+// mute is like pause, and also ignores the events of work in the background until unmute is called.
+func (c *console) mute() {
+	c.mu.Lock()
+	c.isMuted = true
+	c.mu.Unlock()
+	c.pause()
+}
+
+func (c *console) unmute() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.isMuted = false
 }
 
 func (c *console) close() {

@@ -110,8 +110,9 @@ func (r *rehearseCommand) serveCaller(ctx context.Context, flags *pflag.FlagSet,
 		first.CA, first.Cert, first.Key, err = cluster.CertificateFiles()
 	}
 	if err == nil {
-		batch.console.pause()
+		batch.console.mute()
 		err = protocol.Serve(ctx, quietBetweenSteps{Cluster: cluster, console: batch.console}, first, requests, talk.out)
+		batch.console.unmute()
 	}
 	return talk.finish(ctx, cluster, err)
 }
@@ -187,6 +188,7 @@ type quietBetweenSteps struct {
 
 // Do implements protocol.Cluster.
 func (q quietBetweenSteps) Do(ctx context.Context, step string) ([]string, error) {
-	defer q.console.pause()
+	q.console.unmute()
+	defer q.console.mute()
 	return q.Cluster.Do(ctx, step)
 }

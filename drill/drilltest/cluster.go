@@ -123,8 +123,8 @@ func (c *Cluster) Heal() {
 }
 
 // Restore ends all faults, and restores every member from the backup. It fails the test unless the members have exactly the
-// backup's data, the cluster ID is new, and an old member cannot join. The application's requests wait until then. The length of the
-// outage, the revisions and the leased keys that came back, vanished or changed are logged.
+// backup's data, the cluster ID is new, and an old member cannot join. The application's requests wait only until the members have been
+// read. The length of the outage, the revisions and the leased keys that came back, vanished or changed are logged.
 //
 // Like the restore command, it bumps the revision above every revision that clients have seen. Spec.BumpRevision sets a different bump.
 func (c *Cluster) Restore(backup recovery.Source) {

@@ -27,6 +27,9 @@ func (c *Cluster) StartWorkload() {
 
 // Do runs a step that is written as in a scenario file, such as "replace: follower" or "cut: [m1, m2]". It returns the members that the
 // step's target selected. A partition or a cut requires "partition" in Spec.Fault.
+//
+// Without StartWorkload, "restore" returns as soon as the data has been verified. Its fencing check continues in the background, and can
+// fail the next step or the end of the test.
 func (c *Cluster) Do(step string) (members []string) {
 	c.t.Helper()
 	c.step(fmt.Sprintf("Do(%q)", step), func(ctx context.Context) (err error) {
@@ -91,7 +94,10 @@ func (c *Cluster) conclude(ctx context.Context) error {
 	case !c.loaded:
 		result, err := c.cluster.Abandon(ctx)
 		c.result = &result
-		return err
+		if err != nil {
+			return fmt.Errorf("%w\n%s", err, textOf(result))
+		}
+		return nil
 	case c.t.Failed() || c.t.Skipped():
 		c.finish(ctx, errTestFailed)
 		c.t.Log(textOf(*c.result))

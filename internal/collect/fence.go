@@ -38,6 +38,8 @@ type FenceCheck struct {
 	// MaxLeaseExpiries is the number of leases in the new cluster that may expire during the check. Each expiry that deletes keys adds a
 	// revision.
 	MaxLeaseExpiries int64
+	// InUse indicates that clients use the new cluster during the check. Its revisions and hashes are then not compared.
+	InUse bool
 	// Removed indicates that Member was removed from a cluster that continues under its old ID.
 	Removed bool
 	// OnRunning, if not nil, is called when the old member has first responded. It is not called for a removed member.
@@ -51,7 +53,7 @@ func (c FenceCheck) Observe(ctx context.Context) (oldMember *harness.Member, fen
 		fence, err = c.askAsOldMember(ctx)
 		return nil, fence, err
 	}
-	before, err := fingerprintCluster(ctx, c.New, nil)
+	before, err := c.fingerprintCluster(ctx, nil)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -63,7 +65,7 @@ func (c FenceCheck) Observe(ctx context.Context) (oldMember *harness.Member, fen
 	if oldMember, err = c.Member.Return(ctx, c.Site, c.Disk); err != nil {
 		return nil, nil, err
 	}
-	fence = &verify.Fence{OldMember: c.Member.Name(), Removed: c.Removed, SetAside: c.Disk != c.Member.Disk()}
+	fence = &verify.Fence{OldMember: c.Member.Name(), Removed: c.Removed, InUse: c.InUse, SetAside: c.Disk != c.Member.Disk()}
 	if c.Removed {
 		err = c.observeRemovedMember(ctx, oldMember, fence)
 	} else {
@@ -73,7 +75,7 @@ func (c FenceCheck) Observe(ctx context.Context) (oldMember *harness.Member, fen
 	if err != nil {
 		return oldMember, nil, err
 	}
-	after, err := fingerprintCluster(ctx, c.New, before)
+	after, err := c.fingerprintCluster(ctx, before)
 	if err != nil {
 		return oldMember, nil, err
 	}

@@ -9,6 +9,7 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 	"github.com/etcd-drill/etcd-drill/internal/sys/exitcause"
 )
@@ -18,12 +19,16 @@ import (
 type fingerprint struct {
 	reading harness.Reading
 	hash    memberHash
+	members string // see fingerprintInUse
 	errText string // why the member has no fingerprint
 }
 
 func (f fingerprint) String() string {
 	if f.errText != "" {
 		return "no response (" + f.errText + ")"
+	}
+	if f.members != "" {
+		return fmt.Sprintf("cluster %s with the members %s", f.reading.Cluster, f.members)
 	}
 	return fmt.Sprintf("member %s of cluster %s at revision %d with HashKV %d",
 		f.reading.Member, f.reading.Cluster, f.reading.Revision, f.hash.value)
@@ -42,11 +47,11 @@ func describeChange(before, after fingerprint, maxNewRevisions int64) string {
 	return fmt.Sprintf("before: %s; after: %s", before, after)
 }
 
-// fingerprintCluster returns a fingerprint of each member. If earlier is not nil, each hash covers the same range as the member's earlier
-// one. It returns an error if a running member does not respond, or has no such hash.
-func fingerprintCluster(ctx context.Context, cluster *harness.Cluster, earlier []fingerprint) ([]fingerprint, error) {
-	fingerprints := make([]fingerprint, cluster.Size())
-	for i, m := range cluster.Members() {
+// fingerprintCluster returns a fingerprint of each new member. If earlier is not nil, each hash covers the same range as the member's
+// earlier one. It returns an error if a running member does not respond, or has no such hash.
+func (c FenceCheck) fingerprintCluster(ctx context.Context, earlier []fingerprint) ([]fingerprint, error) {
+	fingerprints := make([]fingerprint, c.New.Size())
+	for i, m := range c.New.Members() {
 		var covered hashRange
 		if earlier != nil {
 			covered = earlier[i].hash.hashRange
@@ -55,6 +60,9 @@ func fingerprintCluster(ctx context.Context, cluster *harness.Cluster, earlier [
 		request := Request(m, "state")
 		request.RetryIf = func(err error) bool { return !showsChange(err) && !errors.Is(err, rpctypes.ErrCompacted) }
 		f, err := await.Get(memberCtx, request, func(ctx context.Context) (fingerprint, error) {
+			if c.InUse {
+				return c.fingerprintInUse(ctx, m)
+			}
 			return fingerprintMember(ctx, m, covered.to)
 		})
 		cancel()
@@ -96,5 +104,25 @@ func fingerprintMember(ctx context.Context, m *harness.Member, hashRevision int6
 		}
 	}
 	f.hash, err = hashAt(ctx, probe.Client(), hashRevision)
+	return f, err
+}
+
+// fingerprintInUse returns the part of a member's state that its clients have no reason to change: its cluster ID, and which members of the
+// old and the new cluster it lists. Clients may add members of their own. It asks the peer port, because they may also change the users.
+func (c FenceCheck) fingerprintInUse(ctx context.Context, m *harness.Member) (f fingerprint, err error) {
+	answer, err := m.AskAsPeer(ctx, c.New.ID(), c.Version)
+	if err != nil {
+		return f, err
+	}
+	f.reading.Cluster = answer.As
+	seats, err := peerMemberList(ctx, m)
+	known := slices.Concat(MemberIDs(c.Old), MemberIDs(c.New))
+	var listed []identity.MemberID
+	for _, seat := range seats {
+		if slices.Contains(known, seat.ID) {
+			listed = append(listed, seat.ID)
+		}
+	}
+	f.members = fmt.Sprint(listed)
 	return f, err
 }

@@ -16,7 +16,7 @@ import (
 // States calls ReadState on every member and stores the result, or the error, in the corresponding element of members. The since argument
 // is the earliest time at which the members' leases can have started counting down.
 //
-// Some of the requests go through Raft, so call States only after FenceCheck has stopped the member of the old cluster that it restarts.
+// Some of the requests go through Raft, so do not call States while FenceCheck runs a member of the old cluster.
 func (r Reader) States(ctx context.Context, cluster *harness.Cluster, members []verify.Member, since time.Time) {
 	var wg sync.WaitGroup
 	for i, m := range cluster.Members() {

@@ -95,11 +95,37 @@ func (r Revisions) lines() []string {
 
 // ApplicationNotes describes what a step has changed for the application, for the log of its test: the length of the outage that the step
 // ended, the revisions and the leased keys.
-func ApplicationNotes(step ScenarioStep) (notes []string) {
-	if step.Recovery != nil && step.Recovery.RTO.Complete {
-		notes = append(notes, "recovered in "+formatDuration(step.Recovery.RTO.Total))
+func ApplicationNotes(step ScenarioStep) []string {
+	return slices.Concat(step.Recovery.waitLines(), step.Revisions.lines(), step.Leased.Lines())
+}
+
+// waitText precedes the value of RTO.ClientsWaited.
+const waitText = "the application was without etcd for "
+
+// waitLines returns how long the application waited for the recovery, which may be nil, if that is known.
+func (r *ScenarioRecovery) waitLines() []string {
+	if r == nil || r.RTO.ClientsWaited <= 0 {
+		return nil
 	}
-	return slices.Concat(notes, step.Revisions.lines(), step.Leased.Lines())
+	return []string{waitText + formatDuration(r.RTO.ClientsWaited)}
+}
+
+// longestWaitLines returns the longest time for which the application waited for a recovery, if that is known.
+func (r Report) longestWaitLines() []string {
+	longest := r.RTO.ClientsWaited
+	text := waitText
+	if r.Scenario != nil {
+		for _, recovered := range r.Scenario.Recoveries() {
+			longest = max(longest, recovered.RTO.ClientsWaited)
+		}
+		if len(r.Scenario.Recoveries()) > 1 {
+			text += "up to "
+		}
+	}
+	if longest <= 0 {
+		return nil
+	}
+	return []string{text + formatDuration(longest)}
 }
 
 // result returns the result of the application's check. It returns Passed if a is nil, which means that there was no application.

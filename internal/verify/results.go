@@ -162,6 +162,12 @@ func SoFar(v Verdict) Outcome {
 	return v.Outcome
 }
 
+// LacksOnlyFence reports whether every check has passed or was waived, except that the fencing check has yet to run.
+func LacksOnlyFence(v Verdict) bool {
+	isMissing := func(r Result) bool { return r.State == NotRun && r.Check != CheckFence }
+	return v.Outcome == Inconclusive && !slices.ContainsFunc(v.Checks, isMissing)
+}
+
 // reopen reverses conclude for a verdict that has no crash test yet.
 func (v Verdict) reopen() Verdict {
 	if SoFar(v) != v.Outcome {
