@@ -40,8 +40,8 @@ func newDamageFault() destructiveFault {
 	return newCorruptingFault("damage", "killed and left with a corrupt database", databasePath, zeroLeafPage)
 }
 
-// minCorruptibleValueBytes is the size of the smallest value whose record boltpage.Page.ChangeValue accepts. One of the workload's keys and
-// its revisions add at least 24 bytes from revision 128 on.
+// minCorruptibleValueBytes is the size of the smallest value whose record boltpage.Page.ChangeValue always accepts. The key, the revisions
+// and the version add at least 11 bytes.
 const minCorruptibleValueBytes = 76
 
 func newDamageValuesFault() destructiveFault {
@@ -91,7 +91,7 @@ func changeValue(data []byte, index, victims int) error {
 			return nil
 		}
 	}
-	return errors.New("the values are too small to corrupt one. Write a value of at least 100 bytes first")
+	return fmt.Errorf("the values are too small to corrupt one. Write a value of at least %d bytes first", minCorruptibleValueBytes)
 }
 
 // leafIndex returns the leaf page for the victim with the given index, so that the victims' pages are evenly spaced.

@@ -8,11 +8,17 @@ import (
 	"testing"
 
 	bolt "go.etcd.io/bbolt"
+	"go.etcd.io/etcd/api/v3/mvccpb"
+	"google.golang.org/protobuf/proto"
 )
 
 // An application's test often writes so little that bbolt stores the keys inside their parent's page.
 func TestASmallDatabaseCanBeCorrupted(t *testing.T) {
-	value := bytes.Repeat([]byte("v"), 100)
+	value := bytes.Repeat([]byte("v"), minCorruptibleValueBytes)
+	record, err := proto.Marshal(&mvccpb.KeyValue{Key: []byte("k"), CreateRevision: 2, ModRevision: 2, Version: 1, Value: value})
+	if err != nil {
+		t.Fatal(err)
+	}
 	path := filepath.Join(t.TempDir(), "db")
 	db, err := bolt.Open(path, 0o600, nil)
 	if err != nil {
@@ -23,7 +29,7 @@ func TestASmallDatabaseCanBeCorrupted(t *testing.T) {
 		if err != nil {
 			return err
 		}
-		return keys.Put([]byte("revision"), value)
+		return keys.Put([]byte("revision"), record)
 	})
 	if err := errors.Join(err, db.Close()); err != nil {
 		t.Fatal(err)

@@ -188,7 +188,7 @@ func (p Page) Element(i int) (start, keySize, valueSize int) {
 
 // minChangedBytes is the size of the smallest record that ChangeValue modifies. In a shorter record, the middle byte may be part of the
 // etcd key rather than the value.
-const minChangedBytes = 100
+const minChangedBytes = 87
 
 // ChangeValue flips a bit in the last sufficiently long value in a leaf page, and reports whether there was one. No structural check can
 // detect the change.
