@@ -105,7 +105,7 @@ func otherFields() map[string]string {
 
 		"Evidence": "Format Witness Source Origin Disarmed Demands Runbook Leaderless ReadBy Incidents Incomplete CrashTested " +
 			"CrashTestSkipped Ledgers Scenario ElectionTimeout",
-		"Scenario":       "LastSteps Finished Lineage",
+		"Scenario":       "LastSteps Finished LeftUnrestored Lineage",
 		"Stage":          "Version SawJoin",
 		"Rollout":        "Unused",
 		"VersionReading": "Expected",
