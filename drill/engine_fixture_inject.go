@@ -3,12 +3,14 @@ package drill
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/faults"
+	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/scenario"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
@@ -103,7 +105,12 @@ func (f *fixture) checkFault(ctx context.Context, step scenario.Step) error {
 	if err != nil {
 		return err
 	}
-	if err := cmp.Or(traits.Unable(abilities), f.drill.checkStartedFor(traits)); err != nil {
+	lack := traits.Unable(abilities)
+	if lack != nil && f.drill.opts.Chosen != "" && !errors.Is(lack, harness.ErrOneMachine) { // the selection knew only the listed faults
+		list := f.drill.policy.advice("Spec.Fault", "--fault")
+		lack = fmt.Errorf("%w. Add %s to %s, so that etcd-drill selects a runtime that supports it", lack, traits.Name, list)
+	}
+	if err := cmp.Or(lack, f.drill.checkStartedFor(traits)); err != nil {
 		return fmt.Errorf("%w: %w", ErrUsage, err)
 	}
 	return nil

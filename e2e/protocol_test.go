@@ -204,6 +204,34 @@ var _ = Describe("rehearse --app -", Label("cli", "etcd"), func() {
 		c.expectNothingLeft(ctx)
 	})
 
+	Context("with --runtime auto", func() {
+		serve := func(ctx context.Context, args ...string) *caller {
+			GinkgoHelper()
+			u := newUser()
+			u.env = []string{"ETCD_DRILL_RUNTIME=auto", envEtcd + "="}
+			c := u.serve(args...)
+			c.started(ctx)
+			return c
+		}
+
+		It("prefers local processes, which can be partitioned as containers can, and says how to get packet loss", func(ctx SpecContext) {
+			c := serve(ctx)
+			c.do(ctx, "partition: follower", "heal: all", "isolate: follower")
+			c.send("lossy-network: m1")
+			Expect(c.next(ctx)).To(And(HaveField("Error", ContainSubstring("Add lossy-network to --fault")), HaveField("Result", BeEmpty())))
+			c.finish(ctx)
+			Expect(c.report().Runtime).To(And(HaveField("Name", "process"), HaveField("Chosen", ContainSubstring("faster"))))
+		})
+
+		It("selects containers for a fault that local processes lack", Label("full"), func(ctx SpecContext) {
+			requireEngine()
+			c := serve(ctx, "--fault", "lossy-network")
+			c.do(ctx, "lossy-network: follower")
+			c.finish(ctx)
+			Expect(c.report().Runtime.Name).To(Equal("docker"))
+		})
+	})
+
 	It("fails at a restore that changes a value", Label("full"), func(ctx SpecContext) {
 		dir := tempPath("etcd")
 		Expect(linked().Install(filepath.Join(dir, "real"))).To(Succeed())

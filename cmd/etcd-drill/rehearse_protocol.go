@@ -85,7 +85,7 @@ func (r *rehearseCommand) serveCaller(ctx context.Context, flags *pflag.FlagSet,
 	defer stop()
 	requests := protocol.Read(os.Stdin, cancel)
 	batch := &drillBatch{flags: &r.drillFlags}
-	if batch.session, err = r.open(ctx, r.quiet); err != nil {
+	if batch.session, err = r.openForCaller(ctx); err != nil {
 		return withCancellation(ctx, err)
 	}
 	defer func() { err = errors.Join(err, batch.close()) }()

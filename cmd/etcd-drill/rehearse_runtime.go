@@ -1,11 +1,14 @@
 package main
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 
 	"github.com/etcd-drill/etcd-drill/drill"
+	"github.com/etcd-drill/etcd-drill/faults"
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/harness/host"
 	"github.com/etcd-drill/etcd-drill/internal/ops/doctor"
@@ -41,3 +44,34 @@ func (r *rehearseCommand) previewRuntime(ctx context.Context, specs []drill.Spec
 
 // printRuntimeChoice explains why the faults have selected a different runtime than usual.
 func printRuntimeChoice(why string) { fmt.Fprintln(wrapped(os.Stderr), "using runtime "+why) }
+
+// openForCaller opens the session of --app -. For the embedded etcd, --runtime auto prefers local processes, which start and restore
+// faster than containers.
+func (r *rehearseCommand) openForCaller(ctx context.Context) (session, error) {
+	cfg, _, err := r.config()
+	if err != nil {
+		return session{}, err
+	}
+	if cmp.Or(cfg.Choice, host.Auto) != host.Auto || r.etcd != "" {
+		return r.open(ctx, r.quiet)
+	}
+	cfg.Choice = host.Process
+	local, err := host.Open(ctx, cfg)
+	if err != nil {
+		return session{}, err
+	}
+	abilities, err := local.Abilities(ctx)
+	if err := errors.Join(err, local.Close()); err != nil {
+		return session{}, err
+	}
+	if hasFaults := r.needs(abilities) == nil; !hasFaults {
+		return r.open(ctx, r.quiet)
+	}
+	if abilities.Isolate == nil { // containers can be partitioned even if --fault does not say so, and tests rely on that
+		r.spec.Fault = faults.Isolate(faults.All).Name() + "," + r.spec.Fault
+	}
+	r.runtime = string(host.Process)
+	opened, err := r.open(ctx, r.quiet)
+	opened.runtime.Why = "process, because tests are faster with local processes (use --runtime docker for containers)"
+	return opened, err
+}
