@@ -162,9 +162,9 @@ func SoFar(v Verdict) Outcome {
 	return v.Outcome
 }
 
-// LacksOnlyFence reports whether every check has passed or was waived, except that the fencing check has yet to run.
+// LacksOnlyFence reports whether every check of the data has passed or was waived, except that the fencing check has yet to run.
 func LacksOnlyFence(v Verdict) bool {
-	isMissing := func(r Result) bool { return r.State == NotRun && r.Check != CheckFence }
+	isMissing := func(r Result) bool { return r.State == NotRun && r.Check.stage() == dataStage && r.Check != CheckFence }
 	return v.Outcome == Inconclusive && !slices.ContainsFunc(v.Checks, isMissing)
 }
 
