@@ -180,13 +180,12 @@ func (c relayCase) run(t *testing.T, inContainers bool) {
 	g.Expect(relayed.requestAnew(c.anew)).To(gomega.Equal(c.anew), "on a new connection")
 	g.Expect(request(relayed.open, c.open)).To(gomega.Equal(c.open), "on an open connection")
 	// The runtimes have artifacts of their own, which the relay must not copy.
-	switch {
-	case inContainers && c.open == closed && !c.tls, inContainers && c.anew == refused: // a container's address ends with its process
-	case !inContainers && c.anew == unreachable: // a proxy isolates a local process, and accepts connections
-		g.Expect(direct.requestAnew(silent)).To(gomega.Equal(silent), "on a new direct connection")
-		g.Expect(request(direct.open, c.open)).To(gomega.Equal(c.open), "on an open direct connection")
-	default:
-		g.Expect(direct.requestAnew(c.anew)).To(gomega.Equal(c.anew), "on a new direct connection")
+	directly := c.anew
+	if !inContainers && c.anew == unreachable { // the proxy that isolates a local process accepts connections
+		directly = silent
+	}
+	if !inContainers || c.open != closed { // a container's address ends with its process
+		g.Expect(direct.requestAnew(directly)).To(gomega.Equal(directly), "on a new direct connection")
 		g.Expect(request(direct.open, c.open)).To(gomega.Equal(c.open), "on an open direct connection")
 	}
 	if c.recovery == "" {

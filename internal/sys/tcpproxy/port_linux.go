@@ -39,8 +39,8 @@ func shareReservation(_, _ string, socket syscall.RawConn) error { return contro
 func reusePort(fd int) error { return unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_REUSEPORT, 1) }
 
 // Mute makes the kernel drop the packets that arrive for a TCP listener or connection, or ends that. It needs no privileges: the socket
-// demands the highest possible TTL, while clients send 64 by default (net/ipv4/tcp_ipv4.c, tcp_v4_rcv). It has no effect on a closed socket,
-// or in a sandbox that lacks the option.
+// demands the highest possible TTL, while clients send 64 by default (net/ipv4/tcp_ipv4.c, tcp_v4_rcv). It has no effect on a closed
+// socket, or in a sandbox that lacks the option.
 func Mute(socket syscall.Conn, muted bool) {
 	ttl := 0
 	if muted {
