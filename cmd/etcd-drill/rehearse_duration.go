@@ -45,10 +45,10 @@ const (
 	randomRehearsalTimeout = 5 * time.Minute
 	// timeoutsPerSequence multiplies --timeout for a sequence, which does the work of several rehearsals.
 	timeoutsPerSequence = 3
-	// rehearsalsPerPoints is the number of single rehearsals between two groups of crash points. A sequence counts as
-	// rehearsalsPerSequence of them, and takes about as much CPU time as a group.
-	rehearsalsPerPoints   = 6
-	rehearsalsPerSequence = 2
+	// After pointsDelay, crash points get one part in pointsShare of the time. Listing them takes a rehearsal for each operation, which a
+	// shorter hunt cannot afford.
+	pointsDelay = 5 * time.Minute
+	pointsShare = 4
 	// maxWithoutVerdict is the number of consecutive rehearsals without a verdict that ends the run. They probably have a common cause, such
 	// as an etcd that does not start.
 	maxWithoutVerdict = 5
@@ -207,9 +207,9 @@ var errNoVerdicts = fmt.Errorf("stopped early, because %d rehearsals in a row ha
 // least one, and lets the last one finish, because a rehearsal that is waiting for a stuck cluster is about to report a failure.
 func (e *exploration) runUntil(ctx context.Context, deadline time.Time) error {
 	withoutVerdict := 0
-	e.sincePoints = rehearsalsPerPoints - 1 // a short hunt has crash points too
+	clock := &huntClock{start: time.Now()}
 	for withoutVerdict < maxWithoutVerdict {
-		outcomes, err := e.runRound(ctx)
+		outcomes, err := e.runRound(ctx, clock)
 		hasFailed := slices.ContainsFunc(outcomes, func(o outcome) bool { return o.result == report.Failed && o.class != hunt.Known })
 		if err != nil || hasFailed && !e.keepGoing || !time.Now().Before(deadline) {
 			return err
@@ -223,13 +223,24 @@ func (e *exploration) runUntil(ctx context.Context, deadline time.Time) error {
 	return errNoVerdicts
 }
 
-// runRound runs one sequence or rehearsal, or as many crash points as can run concurrently. Those follow every third sequence or sixth
-// rehearsal, and so get about a quarter of the CPU time.
-func (e *exploration) runRound(ctx context.Context) ([]outcome, error) {
-	if e.sincePoints >= rehearsalsPerPoints || e.explorer == nil {
-		e.sincePoints = 0
+// huntClock divides the time of a hunt between crash points and the other draws.
+type huntClock struct {
+	start    time.Time
+	inPoints time.Duration // the time that crash points have taken
+}
+
+// arePointsDue reports whether crash points have had less than their share of the time.
+func (c *huntClock) arePointsDue(now time.Time) bool {
+	return c.inPoints < (now.Sub(c.start)-pointsDelay)/pointsShare
+}
+
+// runRound runs one sequence or rehearsal, or as many crash points as can run concurrently.
+func (e *exploration) runRound(ctx context.Context, clock *huntClock) ([]outcome, error) {
+	if clock.arePointsDue(time.Now()) || e.explorer == nil {
 		if points := e.points.Next(concurrentPoints()); len(points) > 0 {
+			start := time.Now()
 			outcomes, err := e.rehearsePoints(ctx, points)
+			clock.inPoints += time.Since(start)
 			for _, o := range outcomes {
 				e.points.Learn(o.rehearsal, o.recorded)
 			}
@@ -237,8 +248,7 @@ func (e *exploration) runRound(ctx context.Context) ([]outcome, error) {
 		}
 	}
 	rehearsal := e.explorer.Next()
-	if e.sincePoints++; rehearsal.Steps != nil {
-		e.sincePoints += rehearsalsPerSequence - 1
+	if rehearsal.Steps != nil {
 		rehearsal.Spec.Scenario = e.caseOf(rehearsal).File()
 	}
 	number := len(e.reports) + 1

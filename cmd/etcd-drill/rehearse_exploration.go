@@ -27,12 +27,11 @@ import (
 // exploration is a run of rehearse --duration, or a sweep of crash points.
 type exploration struct {
 	*drillBatch
-	explorer    *explore.Explorer // nil if there are only crash points
-	points      *explore.Points   // nil in a sweep
-	hunt        *hunt.Hunt
-	keepGoing   bool
-	sharedArgs  []string // the arguments that all replay commands have
-	sincePoints int      // the rehearsals since the last crash points
+	explorer   *explore.Explorer // nil if there are only crash points
+	points     *explore.Points   // nil in a sweep
+	hunt       *hunt.Hunt
+	keepGoing  bool
+	sharedArgs []string // the arguments that all replay commands have
 
 	reports        []report.Report
 	replayCommands []string // the replay command for each report

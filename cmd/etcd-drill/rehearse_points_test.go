@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/etcd-drill/etcd-drill/drill"
 	"github.com/etcd-drill/etcd-drill/harness"
@@ -85,6 +86,34 @@ func TestShardsSplitTheCrashPoints(t *testing.T) {
 		if owners[point] != 1 {
 			t.Errorf("%d shards have the point %s", owners[point], point.Title())
 		}
+	}
+}
+
+func TestShortHuntIsMostlyScenarios(t *testing.T) {
+	const scenario, group = 100 * time.Second, 40 * time.Second
+	for duration, want := range map[time.Duration]int{5 * time.Minute: 0, 10 * time.Minute: 2, time.Hour: 20} {
+		groups := 0
+		for elapsed := time.Duration(0); elapsed < duration; {
+			if clock := (huntClock{inPoints: time.Duration(groups) * group}); clock.arePointsDue(clock.start.Add(elapsed)) {
+				groups++
+				elapsed += group
+			} else {
+				elapsed += scenario
+			}
+		}
+		if groups != want {
+			t.Errorf("a hunt of %s has %d groups of crash points, want %d", duration, groups, want)
+		}
+	}
+}
+
+func TestGroupOfCrashPointsListsOnlyOneOperation(t *testing.T) {
+	const size = 6
+	points, _ := drawPoints(t, capableMachine, 1, "--duration 1m --seed 1")
+	group := points.Next(size)
+	crashes := slices.DeleteFunc(slices.Clone(group), func(r explore.Rehearsal) bool { return r.Spec.InterruptAt == crashpoint.End })
+	if len(group) != size || len(crashes) != size-1 {
+		t.Errorf("got %d rehearsals with %d crash points, want %d with one recording", len(group), len(crashes), size)
 	}
 }
 

@@ -67,7 +67,7 @@ func (r Rehearsal) hash(seed uint64) uint64 {
 	return binary.BigEndian.Uint64(sum[:])
 }
 
-// Points draws crash points. It first returns one rehearsal per operation that records the file operations, and then their points in random
+// Points draws crash points. For each operation, it returns a rehearsal that records the file operations, and later their points in random
 // order. When no point is left, it starts over with new seeds.
 type Points struct {
 	cfg        Config
@@ -136,16 +136,19 @@ func (p *Points) skip(operationArgs []string, reason error) {
 // Skipped returns the operations that are not drawn.
 func (p *Points) Skipped() []report.SkippedValue { return p.skipped }
 
-// Next returns up to n rehearsals, which can run concurrently. Pass each one's file operations to Learn before the next call.
+// Next returns up to n rehearsals, which can run concurrently. At most one is a recording, which crashes no member in mid-operation. Pass
+// each one's file operations to Learn before the next call.
 func (p *Points) Next(n int) (rehearsals []Rehearsal) {
 	if len(p.recordings) == 0 && len(p.points) == 0 {
 		p.startOver()
 	}
-	for _, queue := range []*[]Rehearsal{&p.recordings, &p.points} {
-		taken := min(n-len(rehearsals), len(*queue))
+	take := func(queue *[]Rehearsal, limit int) {
+		taken := min(limit, len(*queue))
 		rehearsals = append(rehearsals, (*queue)[:taken]...)
 		*queue = (*queue)[taken:]
 	}
+	take(&p.recordings, 1)
+	take(&p.points, n-len(rehearsals))
 	return rehearsals
 }
 
