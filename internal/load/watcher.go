@@ -22,6 +22,7 @@ import (
 // canceled because of a compaction.
 type Watcher struct {
 	client       *clientv3.Client
+	watches      clientv3.Watcher // not the client's, whose stream stays open if a watch is canceled before its confirmation
 	spec         WatchSpec
 	firstCluster identity.ClusterID // the cluster that served the initial list; 0 if WatchSpec.From was set
 	cancel       context.CancelFunc
@@ -75,10 +76,11 @@ type WatchState struct {
 // is called.
 func NewWatcher(ctx context.Context, client *clientv3.Client, spec WatchSpec) (*Watcher, error) {
 	w := &Watcher{
-		client: client,
-		spec:   spec,
-		done:   make(chan struct{}),
-		digest: ledger.Digester(spec.DigestKey),
+		client:  client,
+		watches: clientv3.NewWatcher(client),
+		spec:    spec,
+		done:    make(chan struct{}),
+		digest:  ledger.Digester(spec.DigestKey),
 	}
 	if spec.Caches {
 		w.cache = watchCache{}
@@ -107,7 +109,7 @@ func NewWatcher(ctx context.Context, client *clientv3.Client, spec WatchSpec) (*
 		err = context.Cause(ctx)
 	}
 	if err != nil {
-		cancel()
+		w.closeStream()
 		return nil, fmt.Errorf("start watch: %w", err)
 	}
 	go w.run(watchCtx, responses)
@@ -116,8 +118,14 @@ func NewWatcher(ctx context.Context, client *clientv3.Client, spec WatchSpec) (*
 
 // Close stops the watcher. It does not close the client.
 func (w *Watcher) Close() {
-	w.cancel()
+	w.closeStream()
 	<-w.done
+}
+
+// closeStream ends the watch and its stream, which would delay the member's graceful shutdown.
+func (w *Watcher) closeStream() {
+	w.cancel()
+	_ = w.watches.Close() // returns the error with which the stream has ended
 }
 
 // SetEndpoint points the watcher's client at a different server.
@@ -136,9 +144,8 @@ func (w *Watcher) State() WatchState {
 // Done returns a channel that is closed when the watcher has stopped permanently.
 func (w *Watcher) Done() <-chan struct{} { return w.done }
 
-// RequestProgress requests a progress notification, which reports the revision up to which the watch has received all events. The client
-// must have no other watches, because the notification goes to all of them.
-func (w *Watcher) RequestProgress(ctx context.Context) error { return w.client.RequestProgress(ctx) }
+// RequestProgress requests a progress notification, which reports the revision up to which the watch has received all events.
+func (w *Watcher) RequestProgress(ctx context.Context) error { return w.watches.RequestProgress(ctx) }
 
 // Await waits until the watcher has reached revision. It fails if the watch ends, ctx is done or the member is unreachable. It also fails
 // if the member keeps reporting that it has the revision without delivering it; the summary that Recorder.End returns records that case.
@@ -192,7 +199,7 @@ func (w *Watcher) watch(ctx context.Context) clientv3.WatchChan {
 	w.mu.Lock()
 	from := w.state.Revision + 1
 	w.mu.Unlock()
-	return w.client.Watch(ctx, "", clientv3.WithPrefix(), clientv3.WithRev(from), clientv3.WithCreatedNotify(), clientv3.WithProgressNotify())
+	return w.watches.Watch(ctx, "", clientv3.WithPrefix(), clientv3.WithRev(from), clientv3.WithCreatedNotify(), clientv3.WithProgressNotify())
 }
 
 // resumeAfter makes the next watch start after revision. The caller must hold w.mu or have exclusive access to w.
