@@ -26,6 +26,9 @@ type scenarioHistory struct {
 	workload *Load            // nil with an application, and until startWriting
 	oldest   int              // the first of the builds that its members have had
 
+	observer   load.Observer // the failures that the workload and the background clients recognize
+	background background
+
 	provenLoss    *quorumLoss // the last loss of quorum that was observed, or nil
 	setAside      *oldData    // a copy of the last member's data, made before a fault destroyed it
 	removed       *oldData    // the data of a member that was removed while it was down
@@ -118,6 +121,7 @@ func (e *engine) openNextHistory(ctx context.Context) error {
 // readBase compares the members of a recovered cluster, and reads the data with which the workload's history starts. It changes no data.
 func (e *engine) readBase(ctx context.Context) (err error) {
 	h := e.history
+	h.startBackground(ctx, e.cluster)
 	h.rebuilt = e.state.Members()
 	if err := e.compareState(ctx); err != nil {
 		return err
@@ -194,9 +198,11 @@ func (e *engine) discard(ctx context.Context, disks []harness.Disk) error {
 
 // startWorkload returns when every member has the history's first writes, so that any later backup can be compared with its ledger.
 func (h *scenarioHistory) startWorkload(ctx context.Context, cluster *harness.Cluster) (err error) {
-	if h.workload, err = h.drill.StartLoad(ctx, cluster, load.Mixed); err != nil {
+	h.startBackground(ctx, cluster)
+	if h.workload, err = h.drill.startLoad(ctx, cluster, load.Mixed, &h.observer); err != nil {
 		return err
 	}
+	h.background.follow(h.workload)
 	h.requests.Keys = h.workload.running.NewSingle()
 	h.workload.killLockHolder = h.workload.running.Hold(ctx)
 	err = h.workload.AwaitFilled(ctx)
@@ -220,6 +226,7 @@ func (e *engine) closeHistory(ctx context.Context, runErr error) error {
 	e.history = nil
 	h.lastStep = e.position + e.installer.describe()
 	d := h.drill
+	h.background.stop()
 	var errs []error
 	for _, workload := range d.loads {
 		_, err := workload.Stop(ctx)
@@ -239,10 +246,8 @@ func (e *engine) closeHistory(ctx context.Context, runErr error) error {
 }
 
 // observations returns the failures that the history's clients have seen so far.
-func (h *scenarioHistory) observations() (seen verify.Observations) {
-	if h.workload != nil {
-		seen = h.workload.observer.Observations()
-	}
+func (h *scenarioHistory) observations() verify.Observations {
+	seen := h.observer.Observations()
 	// The verifier excuses every lease that is lost after a resumption. In a long history, that would hide the effects of later faults.
 	isUnexplained := func(lost verify.LostLease) bool {
 		return lost.Early() && !lost.ExplainedByStall() && !slices.ContainsFunc(h.resumptions, resumedJustBefore(lost))

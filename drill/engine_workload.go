@@ -92,6 +92,7 @@ func (w workloadClients) provideTraffic(ctx context.Context, traits faults.Trait
 }
 
 func (w workloadClients) followMembers() {
+	w.engine.history.background.cluster.Store(w.engine.cluster)
 	if workload := w.engine.history.workload; workload != nil { // restarts can precede a history's workload
 		workload.Follow(w.engine.cluster)
 	}

@@ -24,48 +24,81 @@ type idleWatches struct {
 	idle     *rawStream // watches of a key that is never written, and of keys whose events are all filtered out
 	future   *rawStream // a watch from a revision that is never reached
 	progress int64      // the highest revision in a progress notification for all idle watches
+
+	closeIdle context.CancelFunc
 }
 
 // openIdleWatches opens the streams. Cancel ctx to close them.
-//
-// One watch starts in the past, and the first progress request follows it immediately. That request arrives before the watch has caught up,
-// so etcd drops it. This must not keep etcd from responding to later requests.
-func (o *Observer) openIdleWatches(ctx context.Context, client *clientv3.Client, member string) (*idleWatches, error) {
-	w := &idleWatches{observer: o, client: client, member: member}
-	revision, err := w.memberRevision(ctx)
-	if err != nil {
+func (o *Observer) openIdleWatches(ctx context.Context, client *clientv3.Client, member string) (w *idleWatches, err error) {
+	w = &idleWatches{observer: o, client: client, member: member}
+	if err := w.openIdle(ctx); err != nil {
 		return nil, err
 	}
-	shared := []byte(ledger.SharedPrefix)
-	sharedEnd := []byte(prefixEnd(ledger.SharedPrefix))
-	allFilters := []pb.WatchCreateRequest_FilterType{pb.WatchCreateRequest_NOPUT, pb.WatchCreateRequest_NODELETE}
-	w.idle, err = openRawStream(ctx, client.ActiveConnection(),
-		createMessage(&pb.WatchCreateRequest{Key: []byte(idleKey), StartRevision: revision}),
-		progressMessage(),
-		createMessage(&pb.WatchCreateRequest{Key: []byte(idleKey), ProgressNotify: true}),
-		createMessage(&pb.WatchCreateRequest{Key: shared, RangeEnd: sharedEnd, Filters: allFilters}))
-	if err != nil {
+	future := sharedKeysRequest()
+	future.StartRevision = futureRevision
+	future.ProgressNotify = true
+	if w.future, err = openRawStream(ctx, client.ActiveConnection(), createMessage(future)); err != nil {
 		return nil, err
 	}
-	w.future, err = openRawStream(ctx, client.ActiveConnection(),
-		createMessage(&pb.WatchCreateRequest{Key: shared, RangeEnd: sharedEnd, StartRevision: futureRevision, ProgressNotify: true}))
-	if err != nil {
-		return nil, err
-	}
-	w.idle.startReading()
 	w.future.startReading()
 	return w, nil
 }
 
-// memberRevision returns the revision that the member has applied.
-func (w *idleWatches) memberRevision(ctx context.Context) (int64, error) {
+// openIdle opens the stream of the idle watches.
+//
+// One watch starts in the past, and the first progress request follows it immediately. That request arrives before the watch has caught up,
+// so etcd drops it. This must not keep etcd from responding to later requests.
+func (w *idleWatches) openIdle(ctx context.Context) error {
+	revision, err := memberRevision(ctx, w.client)
+	if err != nil {
+		return err
+	}
+	filtered := sharedKeysRequest()
+	filtered.Filters = []pb.WatchCreateRequest_FilterType{pb.WatchCreateRequest_NOPUT, pb.WatchCreateRequest_NODELETE}
+	ctx, w.closeIdle = context.WithCancel(ctx)
+	stream, err := openRawStream(ctx, w.client.ActiveConnection(),
+		createMessage(&pb.WatchCreateRequest{Key: []byte(idleKey), StartRevision: revision}),
+		progressMessage(),
+		createMessage(&pb.WatchCreateRequest{Key: []byte(idleKey), ProgressNotify: true}),
+		createMessage(filtered))
+	if err != nil {
+		return err
+	}
+	w.idle = stream
+	w.idle.startReading()
+	return nil
+}
+
+func sharedKeysRequest() *pb.WatchCreateRequest {
+	return &pb.WatchCreateRequest{Key: []byte(ledger.SharedPrefix), RangeEnd: []byte(prefixEnd(ledger.SharedPrefix))}
+}
+
+// memberRevision returns the revision that the client's member has applied.
+func memberRevision(ctx context.Context, client *clientv3.Client) (int64, error) {
 	ctx, cancel := context.WithTimeout(ctx, probeRequestTimeout)
 	defer cancel()
-	resp, err := w.client.Get(ctx, idleKey, clientv3.WithSerializable())
+	resp, err := client.Get(ctx, idleKey, clientv3.WithSerializable())
 	if err != nil {
 		return 0, err
 	}
 	return resp.Header.GetRevision(), nil
+}
+
+// checkUntilEnded repeats the check until the future watch has ended or ctx is done. It outlasts a member that does not respond. It also
+// replaces the idle watches if they end, as they do after a Raft snapshot with a compaction.
+func (w *idleWatches) checkUntilEnded(ctx context.Context) {
+	for {
+		_ = w.check(ctx) // the check is inconclusive, or a stream has ended, which is seen below
+		await.Sleep(ctx, idleWatchInterval)
+		idleErr := w.checkIdle()
+		if w.checkFuture() != nil || ctx.Err() != nil {
+			return
+		}
+		if idleErr != nil {
+			w.closeIdle()
+			_ = w.openIdle(ctx) // after a failure, the closed stream causes another attempt
+		}
+	}
 }
 
 // check requests progress notifications until one confirms the member's current revision. It returns an error if the check
@@ -75,7 +108,7 @@ func (w *idleWatches) memberRevision(ctx context.Context) (int64, error) {
 // (server/storage/mvcc/watchable_store.go, progressIfSync). A violation therefore requires that the member kept serving reads of that
 // revision for stallTimeout while it ignored every request. A member that is slow, paused or down does not serve those reads either.
 func (w *idleWatches) check(ctx context.Context) error {
-	revision, err := w.memberRevision(ctx)
+	revision, err := memberRevision(ctx, w.client)
 	if err != nil {
 		return err
 	}
@@ -100,7 +133,7 @@ func (w *idleWatches) checkIdle() error {
 		revision := resp.Header.GetRevision()
 		switch {
 		case resp.Canceled:
-			return errWatchCanceled
+			return w.idle.end(errWatchCanceled)
 		case len(resp.Events) > 0:
 			w.observer.report(verify.WatchWrong, w.member, "sent an event for %q to a watch whose range or filters exclude that event",
 				resp.Events[0].Kv.GetKey())
@@ -121,7 +154,7 @@ func (w *idleWatches) checkFuture() error {
 	responses, err := w.future.take()
 	for _, resp := range responses {
 		if resp.Canceled {
-			return errWatchCanceled
+			return w.future.end(errWatchCanceled)
 		}
 		if !resp.Created {
 			w.observer.report(verify.WatchOrder, w.member, "sent an event or a progress notification to a watch that starts at a future revision")

@@ -65,6 +65,14 @@ func (s *rawStream) take() ([]*pb.WatchResponse, error) {
 	return responses, s.err
 }
 
+// end makes every later call of take return the reason, and returns it.
+func (s *rawStream) end(reason error) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.err = await.Permanent(reason)
+	return reason
+}
+
 func createMessage(create *pb.WatchCreateRequest) *pb.WatchRequest {
 	return &pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: create}}
 }

@@ -236,8 +236,8 @@ func (w *streamWatch) recordViolation(format string, args ...any) {
 }
 
 // waitForRevision requests progress notifications until all watches have reached revision. If the member has applied the revision but does
-// not deliver it within stallTimeout, a stall is recorded for each watch that is behind.
-func (s *watchStream) waitForRevision(ctx context.Context, revision int64) {
+// not deliver it within stallTimeout, a stall is recorded for each watch that is behind, and the result is true.
+func (s *watchStream) waitForRevision(ctx context.Context, revision int64) (isStalled bool) {
 	stall, _ := waitForEvents(ctx, s.client, s.watches[0].Member, revision, func() (int64, error) {
 		reached, err := s.position()
 		if reached >= revision || err != nil {
@@ -252,6 +252,14 @@ func (s *watchStream) waitForRevision(ctx context.Context, revision int64) {
 			w.Stall = stall
 		}
 	}
+	return stall.Revision != 0
+}
+
+// leaveUnread blocks the receive loop for the given time, or until ctx is done.
+func (s *watchStream) leaveUnread(ctx context.Context, duration time.Duration) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	await.Sleep(ctx, duration)
 }
 
 // position returns the revision that all watches have reached. It also returns a permanent error if a watch or the stream has ended.
