@@ -1,30 +1,50 @@
 # Members that have run for a long time have written snapshots of their own, restart from them, and send them to new members.
-# snapshot-count gets them there quickly.
+# snapshot-count gets them there quickly. With strict-reconfig-check, some versions add no member while another one is down.
 name: Raft snapshots between members that have their own
-etcd-flag: [snapshot-count=100]
+etcd-flag: [snapshot-count=100, strict-reconfig-check=false]
+members: 4
 profile: kubeadm
 keys: 300
 workers: 4
 steps:
-  # A new member starts with a Raft snapshot
+  # A member misses every kind of change, learns of them from the leader's log, and takes the lead
+  - move-leader: m4
   - writes: pause
   - compare: later
+  - kill: m2
+  - add: m5
+  - remove: m1
+  - request: key-txn
   - request: lease-attach
-  - request: fill-log
-  - add: m4
-  - kill: m4
+  - request: user-grant-role
+  - compact
+  - request: alarm-nospace
   - heal: all
-  - move-leader: m4
+  - move-leader: m2
   - compare
 
-  # A member misses a removal, and learns of it from a Raft snapshot
+  # A new member starts with a Raft snapshot, while another one is down
   - compare: later
   - kill: m3
-  - remove: m1
+  - request: alarm-disarm
   - request: fill-log
+  - add: m6
+  - kill: m6
+  - heal: m6
+  - move-leader: m6
+  - compare
+
+  # The absent member learns of every kind of change from a Raft snapshot, and takes the lead
+  - compare: later
+  - remove: m5
+  - request: key-delete-range
+  - request: lease-revoke
+  - request: user-revoke-role
+  - compact
   - heal: all
   - move-leader: m3
   - compare
+  - remove: m6
   - restart: m3
 
   # All members restart from their snapshots
@@ -35,7 +55,7 @@ steps:
   - heal: all
   - compare
 
-  # A follower receives a Raft snapshot while it runs
+  # A follower receives a Raft snapshot while it runs, and is then shut down
   - move-leader: m2
   - compare: later
   - pause: m4
@@ -44,3 +64,12 @@ steps:
   - heal: all
   - restart: m4
   - compare
+
+  # Another one keeps its clients, and takes the lead
+  - pause: m3
+  - request: lease-attach
+  - request: key-txn
+  - request: fill-log
+  - heal: all
+  - move-leader: m3
+  - writes: 100

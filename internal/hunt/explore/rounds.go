@@ -10,6 +10,12 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
+// The names of the members that join a cluster for one round.
+const (
+	guest       = "m9"
+	secondGuest = "m8"
+)
+
 // round appends a few steps to a sequence whose cluster is healthy. What it leaves broken is healed afterward.
 //
 // Most rounds change the state and then, while no client writes, make a member rebuild it in one of the ways that etcd has: from its
@@ -28,6 +34,7 @@ func rounds() (all []round) {
 	add(3, "restart", (*sequence).restart)
 	add(1, "catch up", (*sequence).catchUp)
 	add(3, "Raft snapshot", (*sequence).raftSnapshot)
+	add(2, "miss everything", (*sequence).missEverything)
 	add(2, "join", (*sequence).join)
 	add(3, "recover while idle", (*sequence).recoverIdle)
 	add(2, "interrupt", (*sequence).interrupt)
@@ -107,6 +114,46 @@ func (s *sequence) missChanges() (member string) {
 	return member
 }
 
+// missEverything lets a member miss an addition and a change of every other kind. It learns of them from the leader's log or from a Raft
+// snapshot, and then leads.
+func (s *sequence) missEverything() {
+	s.joined++
+	s.require(s.joined <= maxJoins && s.canAddWhileDown())
+	member := s.member()
+	if len(s.builder.State().Members()) == 3 { // the running members must be a majority of the larger cluster
+		s.add("add: %s", secondGuest)
+	}
+	s.maybeCompareLater()
+	s.add("writes: pause")
+	s.inject(endsProcess, member)
+	s.add("add: %s", guest)
+	if slices.Contains(s.builder.State().Members(), secondGuest) {
+		s.sometimes(2, "remove: "+secondGuest)
+	}
+	for _, subject := range []string{"key", "lease", "user", "role", "auth", "learner", "alarm"} { // an alarm rules out the first ones
+		isOnSubject := func(change string) bool { return scenario.SubjectOf(change) == "request: "+subject && s.suits(change) }
+		if change, found := s.changeDeck.deal(s.random, isOnSubject); found {
+			s.offer(change)
+		}
+	}
+	s.sometimes(2, "compact")
+	if s.oneIn(2) {
+		s.fillLog()
+	}
+	s.add("heal: all")
+	s.restartFirst(member)
+	s.add("move-leader: %s", member)
+	s.endFaults()
+	s.add("writes: 50")
+	s.offer("remove: " + secondGuest)
+	s.add("remove: %s", guest)
+}
+
+// canAddWhileDown reports whether etcd adds a member while another one is down. With its checks on, older versions refuse (etcd#21640).
+func (s *sequence) canAddWhileDown() bool {
+	return s.machine.isAtLeast("3.6.16") || s.spec.EtcdFlag("strict-reconfig-check") == "false"
+}
+
 // join rebuilds a member from nothing, which either replaces another or leaves again. A restart then often replays these changes.
 func (s *sequence) join() {
 	s.joined++
@@ -122,7 +169,6 @@ func (s *sequence) join() {
 		s.restartFirst(s.oneOf(target, "all"))
 		s.lead(target)
 	} else {
-		const guest = "m9"
 		s.add("add: %s", guest)
 		s.restartFirst(guest)
 		s.lead(guest)
