@@ -362,6 +362,7 @@ func (f *fixture) checkReadable(ctx context.Context) error {
 	if f.hasWorkload || e.history.verified || len(responding) == 0 {
 		return nil
 	}
+	e.position = "the last step"
 	return checkLogin(ctx, responding[0])
 }
 
