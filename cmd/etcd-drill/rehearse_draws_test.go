@@ -17,7 +17,7 @@ func TestSequencesReachTheStatesOfProductionMembers(t *testing.T) {
 		"a restart after a backlog and a Raft snapshot": regexp.MustCompile( // see docs/etcd-bugs/stale-snapshot.md
 			`snapshot-count=100.*` + uncompared + `pause: m\d; ((request: [^;]*|writes: pause); )*request: fill-log; heal: all; ` + restart),
 		"a leader that has missed an addition and other changes": regexp.MustCompile(
-			`(kill|stop): m1; add: m9; (remove: m8; )?(request: [^;]*; ){4,}(compact; )?(request: fill-log; )?heal: all; move-leader: m1; `),
+			`(kill|stop): m1; (request: fill-log; )?add: m9; (remove: m8; )?(request: [^;]*; ){4,}(compact; )?heal: all; move-leader: m1; `),
 		"a purged WAL": regexp.MustCompile(`max-wals=1.* writes: 24000; .*restart: all; `),
 	}
 	var sequences, lenient int

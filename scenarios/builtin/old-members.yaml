@@ -65,11 +65,12 @@ steps:
   - restart: m4
   - compare
 
-  # Another one keeps its clients, and takes the lead
+  # Another one keeps its clients, and takes the lead. m2 has just sent a snapshot, so it would keep its log for 30 seconds.
+  - move-leader: m4
   - pause: m3
+  - request: fill-log
   - request: lease-attach
   - request: key-txn
-  - request: fill-log
   - heal: all
   - move-leader: m3
   - writes: 100

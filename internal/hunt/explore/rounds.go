@@ -126,6 +126,9 @@ func (s *sequence) missEverything() {
 	s.maybeCompareLater()
 	s.add("writes: pause")
 	s.inject(endsProcess, member)
+	if s.oneIn(2) { // before the addition, because a leader that has sent a snapshot keeps its log for 30 seconds
+		s.fillLog()
+	}
 	s.add("add: %s", guest)
 	if slices.Contains(s.builder.State().Members(), secondGuest) {
 		s.sometimes(2, "remove: "+secondGuest)
@@ -137,9 +140,6 @@ func (s *sequence) missEverything() {
 		}
 	}
 	s.sometimes(2, "compact")
-	if s.oneIn(2) {
-		s.fillLog()
-	}
 	s.add("heal: all")
 	s.restartFirst(member)
 	s.add("move-leader: %s", member)
