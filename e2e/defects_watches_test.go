@@ -1,0 +1,23 @@
+package e2e
+
+import (
+	"fmt"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+)
+
+var _ = Describe("an etcd with a defect that needs an open watch during a Raft snapshot", Label("cli", "defects", "full"), func() {
+	It("fails the built-in suite", func(ctx SpecContext) {
+		const name = "snapshot-starts-watches"
+		want := wantFinding{verify.WatchOrder, "future revision"}
+		u := processUser()
+		u.env = append(u.env, "DEFECT="+name)
+		p := u.run("rehearse", "--scenario", "builtin/old-members.yaml", "--profile", "default", "--etcd", etcdWithDefects(ctx))
+		p.expectExit(ctx, 1)
+		Expect(p.report().Verdict.Findings).To(ContainElement(findingOf(name, want)))
+		AddReportEntry(defectEntry, fmt.Sprintf("| `%s` | `%s` |\n", name, want.kind))
+	})
+})
