@@ -1,4 +1,4 @@
-# Prometheus alerting rules for the metrics that etcd-drill writes with --metrics FILE. See docs/nightly.md.
+# Prometheus alerting rules for the metrics that etcd-drill writes with --metrics FILE. See docs/backup.md.
 #
 # A run that did not pass has exactly one etcd_drill_failure series, so it fires exactly one alert. After you change a rule, run:
 #

@@ -50,7 +50,7 @@ spec:
             - name: check
               image: *image
               args: [check, /backups, --runtime=kube, --namespace=$(NAMESPACE), --rpo=25h, --rto=5m, --metrics=/drill/etcd_drill.prom]
-              # To run your own check, add it to the image and pass --verify=/my-check. See docs/nightly.md.
+              # To run your own check, add it to the image and pass --verify=/my-check. See docs/check.md.
               env: *env
               securityContext: *user
               volumeMounts: *mounts

@@ -46,8 +46,8 @@ var _ = Describe("docs/backup.md", Label("cli", "etcd"), func() {
 		shell.env[0] = strings.Replace(shell.env[0], "PATH=", "PATH="+filepath.Join(a.home, "systemd")+":", 1)
 		shell.pasted = "set -e" + fakeTools
 
-		page := string(must(os.ReadFile("../docs/backup.md")))
-		for _, block := range regexp.MustCompile("(?s)```sh\n(.*?)\n```").FindAllStringSubmatch(page, -1) {
+		steps, _, _ := strings.Cut(string(must(os.ReadFile("../docs/backup.md"))), "\n## What is kept\n")
+		for _, block := range regexp.MustCompile("(?s)```sh\n(.*?)\n```").FindAllStringSubmatch(steps, -1) {
 			// Unlike a shell, systemd does not expand variables in an environment file.
 			must(shell.run(ctx, strings.ReplaceAll(inHome.Replace(block[1]), `\"$BACKUP\"`, `\"\$BACKUP\"`)))
 		}

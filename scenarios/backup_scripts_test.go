@@ -55,7 +55,7 @@ func crashedOnClosedAuthBackend(runDir string) bool {
 	return false
 }
 
-// The example scripts from docs/backup-scripts.md back up and restore the cluster in each built-in disaster.
+// The example scripts from docs/runbook.md back up and restore the cluster in each built-in disaster.
 var _ = Describe("user-supplied backup and restore scripts", Label("etcd", "full", "via:runbook", needsProcesses), func() {
 	for _, found := range spec.Disasters() {
 		labels := Label("disaster:listed-" + found.Name)

@@ -109,11 +109,11 @@ func statusSeries(files []string) map[string]string {
 	return all
 }
 
-// TestDocumentedCronLine runs the crontab entry in docs/nightly.md as cron does, with its absolute paths moved to a temporary directory.
+// TestDocumentedCronLine runs the crontab entry in docs/backup.md as cron does, with its absolute paths moved to a temporary directory.
 func TestDocumentedCronLine(t *testing.T) {
 	etcdtest.SkipIfShort(t)
 	d := newJobDir(t)
-	page, err := os.ReadFile("../../docs/nightly.md")
+	page, err := os.ReadFile("../../docs/backup.md")
 	d.check(err)
 	entry := regexp.MustCompile(`(?m)^\d+ \d+ \* \* \* +(.*)$`).FindStringSubmatch(string(page))
 	if entry == nil || strings.Contains(entry[1], "%") {

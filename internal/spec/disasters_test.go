@@ -7,7 +7,7 @@ import (
 )
 
 func TestEveryDisasterIsPossibleAndDocumented(t *testing.T) {
-	page, err := os.ReadFile("../../docs/backup-scripts.md")
+	page, err := os.ReadFile("../../docs/runbook.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -20,7 +20,7 @@ func TestEveryDisasterIsPossibleAndDocumented(t *testing.T) {
 			t.Errorf("%s: %v", d.Name, err)
 		}
 		if row := "| `" + d.Name + "` | " + d.Text + " |"; !strings.Contains(string(page), row) {
-			t.Errorf("docs/backup-scripts.md lacks the row %s", row)
+			t.Errorf("docs/runbook.md lacks the row %s", row)
 		}
 		s.BackupCommand = ""
 		if skipped := d.Skip(s) != ""; skipped != (d.Variation == CutBackup || d.Variation == DamagedBackup) {
