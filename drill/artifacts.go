@@ -36,14 +36,14 @@ func ReadEvents(path string) ([]Event, error) { return artifacts.ReadEvents(path
 // Prune removes the evidence of the runs in dir that finished before the given time, and keeps their results. It skips directories that
 // were renamed or not written by a run. A dry run removes nothing.
 //
-// It exists for the etcd-drill command, and is not meant for other programs.
+// Deprecated: it serves etcd-drill itself, and is not meant for other programs.
 func Prune(dir string, before time.Time, dryRun bool) (Pruned, error) {
 	return artifacts.Prune(dir, before, dryRun)
 }
 
 // KeptData lists the data directories and backup copies that remain in the directory of a run or a comparison. See Keep.
 //
-// It exists for the etcd-drill command, and is not meant for other programs.
+// Deprecated: it serves etcd-drill itself, and is not meant for other programs.
 func KeptData(path string) []report.KeptDir { return artifacts.KeptData(path) }
 
 // The events of a drill, in their usual order.

@@ -39,7 +39,9 @@ var errNoOutage = fmt.Errorf("%w: the cluster is running. Call Inject first", Er
 // errMissed means that the cluster has missed an expectation, which does not keep it from being verified.
 var errMissed = errors.New("the expectation was missed")
 
-// StartForApplication is not meant for users. It starts a cluster for a test's own clients, as drilltest.Start does.
+// StartForApplication starts a cluster for a test's own clients.
+//
+// Deprecated: it serves etcd-drill itself. Use drilltest.Start.
 func (d *Drill) StartForApplication(ctx context.Context) (application.Cluster, error) {
 	start := d.startBehindRelay
 	if application.CheckRuntime(d.opts.Runtime.Name()) != nil { // the test may still start the workload

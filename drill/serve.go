@@ -38,7 +38,7 @@ type ServedBackup struct {
 // Serve calls ready once, and then blocks until ctx is canceled or a server exits. If ready returns an error, Serve returns that error
 // instead. Before it returns, it removes everything, including Options.Folder.
 //
-// It exists for the etcd-drill command, and is not meant for other programs.
+// Deprecated: it serves etcd-drill itself, and is not meant for other programs.
 func Serve(ctx context.Context, spec Spec, opts Options, ready func(ServedBackup) error) (err error) {
 	if spec.UserBackup == nil {
 		return fmt.Errorf("%w: Spec.UserBackup is required", ErrUsage)

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"go.etcd.io/etcd/api/v3/version"
+
 	"github.com/etcd-drill/etcd-drill/internal/sys/election"
 )
 
@@ -41,6 +43,8 @@ func (c *Cluster) Upgrade(ctx context.Context, name, etcd string, generation int
 
 // Reinstall prepares a new node for a member that is not running, with the same disk but a different etcd build, and does not start it. The
 // args follow the flags with which the member was prepared, and replace those of an earlier call. Like Upgrade, it returns a new Cluster.
+//
+// Deprecated: it serves etcd-drill itself, and is not meant for other programs.
 func (c *Cluster) Reinstall(ctx context.Context, name, etcd string, args []string, generation int) (*Cluster, error) {
 	old, err := c.Member(name)
 	if err != nil {
@@ -76,20 +80,18 @@ func (c *Cluster) Reinstall(ctx context.Context, name, etcd string, args []strin
 	return &reinstalled, nil
 }
 
-// Versions are the versions that a member reports.
-type Versions struct {
-	Server  string `json:"etcdserver"`
-	Cluster string `json:"etcdcluster"` // "not_decided" until the leader has set it
-	Storage string `json:"storage"`     // empty before etcd 3.6
-}
-
-// Versions returns the versions that the member reports on its peer port, which responds even without a leader.
-func (m *Member) Versions(ctx context.Context) (Versions, error) {
-	versions, err := getAsPeer[Versions](ctx, m, "/version")
+// Versions returns the versions that the member reports on its peer port, which responds even without a leader. The cluster version is
+// "not_decided" until the leader has set it, and the storage version is empty before etcd 3.6.
+//
+// Deprecated: it serves etcd-drill itself, and is not meant for other programs.
+func (m *Member) Versions(ctx context.Context) (version.Versions, error) {
+	versions, err := getAsPeer[version.Versions](ctx, m, "/version")
 	return versions, m.wrap("get versions of", err)
 }
 
 // IsDowngrading reports whether a downgrade is enabled in the member's cluster. It needs quorum, and etcd 3.5 or later.
+//
+// Deprecated: it serves etcd-drill itself, and is not meant for other programs.
 func (m *Member) IsDowngrading(ctx context.Context) (bool, error) {
 	enabled, err := getAsPeer[bool](ctx, m, "/downgrade/enabled")
 	return enabled, m.wrap("get downgrade status of", err)
