@@ -25,6 +25,7 @@ type (
 	//	Hazards       risks that do not affect the outcome
 	//	Claims        a description of each check
 	//	Checks        the State of each required Check for each Subject: "passed", "failed", "waived" or "not-run"
+	//	Explanation   the state of the cluster if the outcome is Damaged; nil if the evidence fits no known condition
 	Verdict = verify.Verdict
 
 	// Outcome summarizes a Verdict: Intact (PASSED), Damaged (FAILED) or Inconclusive (NO VERDICT).

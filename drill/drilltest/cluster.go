@@ -36,9 +36,10 @@ type fixture = application.Fixture[*drill.Outage]
 
 // Start starts a cluster, and removes it when the test ends. On Kubernetes, the next call must be StartWorkload.
 //
-// The spec describes the cluster. Its recovery method is ignored, and so is its workload unless you call StartWorkload. To inject a disk
-// or network fault, also set Spec.Fault to that fault, because the runtime must support it and the members must be started for it.
-// Separate several with commas.
+// The spec describes the cluster. Its recovery method is ignored, and so is its workload unless you call StartWorkload.
+//
+// Unlike [Run], Start does not inject Spec.Fault. It only selects a runtime that supports the fault, and starts the members for it. List
+// there, separated by commas, each disk or network fault that you will pass to [Cluster.Inject].
 func Start(t testing.TB, spec drill.Spec) *Cluster {
 	t.Helper()
 	if field := spec.FieldWithoutApplication(); field != "" {
@@ -127,6 +128,7 @@ func (c *Cluster) Heal() {
 // read. The length of the outage, the revisions and the leased keys that came back, vanished or changed are logged.
 //
 // Like the restore command, it bumps the revision above every revision that clients have seen. Spec.BumpRevision sets a different bump.
+// The step "restore" of [Cluster.Do] has no such default.
 func (c *Cluster) Restore(backup recovery.Source) {
 	c.t.Helper()
 	c.recoveryStep("Restore", func(ctx context.Context) (application.Recovery, error) { return c.cluster.Restore(ctx, backup, true) })

@@ -1,8 +1,39 @@
-// Package drilltest runs drills in Go tests and Ginkgo specs.
+// Package drilltest runs drills in Go tests and Ginkgo specs. Most tests call [Start], which returns a [Cluster] that you break and
+// recover step by step.
 //
-// Most tests call [Start], which returns a [Cluster] that you break and recover step by step, with etcd-drill's workload or with your own
-// application. [Run] runs a complete drill from a spec alone. [Open] is for running the phases of a drill one by one. In a Ginkgo spec,
-// pass GinkgoTB() as t, and see [WithContext].
+// # A Ginkgo scenario
+//
+// This spec kills a majority of the members during a workload, restores the cluster and checks the result:
+//
+//	var _ = ginkgo.It("recovers from the loss of a majority", func(ctx ginkgo.SpecContext) {
+//		etcd := drilltest.Start(drilltest.WithContext(ctx, ginkgo.GinkgoTB()), drill.DefaultSpec())
+//		etcd.StartWorkload()
+//		etcd.Inject(faults.Kill(faults.Quorum))
+//		gomega.Expect(etcd).To(matchers.HaveLostQuorum())
+//		etcd.Restore(etcd.Backup())
+//		gomega.Expect(etcd).To(matchers.HaveIntactKeyspace())
+//		gomega.Expect(etcd).To(matchers.HaveFreshClusterID())
+//	})
+//
+// It also imports [github.com/etcd-drill/etcd-drill/drill], [github.com/etcd-drill/etcd-drill/drill/matchers] and
+// [github.com/etcd-drill/etcd-drill/faults], which explains how to write a custom fault. Without Ginkgo, pass t to Start.
+//
+// # An application's test
+//
+// Prefer [github.com/etcd-drill/etcd-drill/fixture], a separate module without dependencies. Importing drilltest raises your module's
+// etcd client, gRPC and client-go to etcd-drill's versions. If you accept that, or need a custom fault, omit StartWorkload and connect
+// your application with [Cluster.Config].
+//
+// # Complete drills
+//
+// [Run] runs a complete drill from a spec alone. [Open] is for running the phases of a drill one by one.
+//
+// # Common mistakes
+//
+//   - Run injects Spec.Fault, but Start only prepares the members for it. Call [Cluster.Inject].
+//   - [Cluster.Restore] bumps the revision, but Do("restore: NAME") does not. See [Cluster.Do].
+//
+// # Results and environment
 //
 // The steps are logged as they start. A failed test keeps its run directory, with the report and the evidence, and logs the path. A passed
 // test leaves nothing behind, unless go test runs with -artifacts. Under Ginkgo, a Spec.Seed of 0 is derived from the suite's --seed.
@@ -38,7 +69,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
 
-// Run runs the drill that the spec describes, and fails the test unless the drill passes.
+// Run runs the drill that the spec describes, and fails the test unless the drill passes. Unlike [Start], it injects
+// Spec.Fault, and recovers the cluster itself.
 func Run(t testing.TB, spec drill.Spec) drill.Report {
 	t.Helper()
 	s := newSession(t)

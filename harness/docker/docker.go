@@ -1,5 +1,5 @@
-// Package docker implements a harness.Runtime that runs etcd members as containers. It is the only package that imports testcontainers-go
-// and the Docker client.
+// Package docker serves etcd-drill itself: it implements a harness.Runtime that runs etcd members as containers. It is the only package
+// that imports testcontainers-go and the Docker client.
 //
 // The container engine may be remote. The package detects whether the engine can mount local directories and whether container addresses
 // are reachable from this machine.

@@ -1,4 +1,4 @@
-// Package inventory tracks the disks and nodes of a harness.Site by name.
+// Package inventory serves etcd-drill itself: it tracks the disks and nodes of a harness.Site by name.
 //
 // This package is not part of the supported API. Its released identifiers keep working, but new code should use the public packages.
 package inventory

@@ -1,4 +1,4 @@
-// Package kube implements a harness.Runtime that runs etcd members in Kubernetes pods.
+// Package kube serves etcd-drill itself: it implements a harness.Runtime that runs etcd members in Kubernetes pods.
 //
 // Each member is a pod without a controller, so that only the drill restarts it, and its disk is a PersistentVolumeClaim. The agent from
 // package inside runs in each pod and is reached only through the API server.

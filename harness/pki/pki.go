@@ -1,4 +1,4 @@
-// Package pki issues the TLS certificates for one run: a certificate authority, member certificates and client certificates.
+// Package pki serves etcd-drill itself: it issues a run's TLS certificate authority, member certificates and client certificates.
 //
 // Keys are held in memory only. A caller that writes a key to a file must keep that file private and remove it.
 //

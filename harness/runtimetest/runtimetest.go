@@ -1,5 +1,6 @@
-// Package runtimetest is the conformance suite that every harness.Runtime must pass. It runs real etcd members and uses only the runtime's
-// interfaces. It complements the scenarios, which cover quorum loss, restores and TLS on every runtime. Import it only from tests.
+// Package runtimetest serves etcd-drill itself: it is the conformance suite that every harness.Runtime must pass. It runs real etcd members
+// and uses only the runtime's interfaces. It complements the scenarios, which cover quorum loss, restores and TLS on every runtime. Import
+// it only from tests.
 //
 // This package is not part of the supported API. Its released identifiers keep working, but new code should use the public packages.
 package runtimetest

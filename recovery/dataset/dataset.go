@@ -1,4 +1,4 @@
-// Package dataset generates the snapshots that benchmarks restore.
+// Package dataset serves etcd-drill itself: it generates the snapshots that benchmarks restore.
 //
 // Its released API remains compatible, but it is not intended for use outside this module.
 package dataset

@@ -1,5 +1,5 @@
-// Package fetch takes backups from clusters. It saves snapshots from running members and copies the databases of stopped members. It
-// accesses runtimes only through harness.Disk, and never opens a database.
+// Package fetch serves etcd-drill itself: it takes backups from clusters. It saves snapshots from running members and copies the databases
+// of stopped members. It accesses runtimes only through harness.Disk, and never opens a database.
 //
 // The released API of this package remains available, but it will not be extended. Other programs should use the public packages.
 package fetch

@@ -1,5 +1,5 @@
-// Package spoil corrupts etcd backups in realistic ways: truncation, appended data, flipped bits and overwritten pages. It operates on the
-// bytes of a real snapshot or database copy. Only tests import it.
+// Package spoil serves etcd-drill itself: it corrupts etcd backups in realistic ways, such as truncation, appended data, flipped bits and
+// overwritten pages. It operates on the bytes of a real snapshot or database copy. Only tests import it.
 //
 // Its released API remains compatible, but it is not intended for use outside this module.
 package spoil

@@ -1,5 +1,6 @@
-// Package builtin embeds the scenario files that "etcd-drill rehearse --scenario builtin" runs. docs/builtin-suite.md has the table from
-// which they are derived. It also embeds those of "--scenario builtin/upgrade", which docs/upgrade-recovery.md describes.
+// Package builtin serves etcd-drill itself: it embeds the scenario files that "etcd-drill rehearse --scenario builtin" runs.
+// docs/builtin-suite.md has the table from which they are derived. It also embeds those of "--scenario builtin/upgrade", which
+// docs/upgrade-recovery.md describes.
 package builtin
 
 import (

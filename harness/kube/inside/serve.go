@@ -1,6 +1,6 @@
-// Package inside implements the agent that runs in each member's pod, and its client. The agent starts and stops etcd, accesses the
-// member's files and runs tools such as etcdutl. It is needed because etcd images have no shell or tar, and because Kubernetes cannot kill
-// a process without terminating its pod.
+// Package inside serves etcd-drill itself: it implements the agent that runs in each member's pod, and its client. The agent starts and
+// stops etcd, accesses the member's files and runs tools such as etcdutl. It is needed because etcd images have no shell or tar, and
+// because Kubernetes cannot kill a process without terminating its pod.
 //
 // An init container copies the etcd-drill binary into the pod (InstallArgs), where it runs as the main process of the member's container
 // (ServeCommand). A Client connects to it by executing RelayCommand in the pod.

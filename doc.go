@@ -1,0 +1,34 @@
+// Package etcddrill is the starting point of etcd-drill's Go documentation, and contains no code. etcd-drill starts an etcd cluster, breaks
+// it, recovers it and verifies the result.
+//
+// Choose a package by what you want to write. The comments of drilltest, fixture and faults each have an example.
+//
+// # A Ginkgo scenario, or a Go test of a disaster and its recovery
+//
+// Call drilltest.Start, and then the steps of the Cluster that it returns. Check the result with the Gomega matchers.
+//
+//	go doc github.com/etcd-drill/etcd-drill/drill/drilltest
+//	go doc github.com/etcd-drill/etcd-drill/drill/matchers
+//	go doc github.com/etcd-drill/etcd-drill/drill Spec
+//
+// # A test of how your application behaves during an outage and a restore
+//
+// Call fixture.Start, and connect your application to the cluster's Endpoints. The package runs the etcd-drill binary, and adds no
+// dependencies to your module. It is a separate module, so require it first, or run "go -C fixture doc" in a clone of the repository.
+//
+//	go doc github.com/etcd-drill/etcd-drill/fixture
+//
+// # A custom fault
+//
+// Implement faults.Injury, pass it to faults.New, and inject the result into a cluster from drilltest.Start.
+//
+//	go doc github.com/etcd-drill/etcd-drill/faults
+//
+// # Other packages
+//
+// Most tests need nothing else. To run drills outside a test, use [github.com/etcd-drill/etcd-drill/drill]. Its phases take and return the
+// clusters of [github.com/etcd-drill/etcd-drill/harness] and the backups of [github.com/etcd-drill/etcd-drill/recovery].
+//
+// Do not use a package or a name whose comment says that it serves etcd-drill itself. For the list of supported packages and their
+// compatibility, see https://github.com/etcd-drill/etcd-drill/blob/main/docs/go.md.
+package etcddrill
