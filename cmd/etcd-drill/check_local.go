@@ -37,16 +37,11 @@ func meansLocal(urls string) bool { return urls == "local" || urls == "--local" 
 // resolveLocal fills in the client URL and certificates of the member on this host, if the command line asks for them. It returns the
 // backup or cluster to check.
 func (c *checkCommand) resolveLocal(ctx context.Context, args []string, flags *pflag.FlagSet) (string, error) {
-	needsURL := len(args) == 0 || meansLocal(c.againstURLs) || meansLocal(c.restoredURLs)
-	switch {
-	case !c.local && !needsURL && firstGiven(flags, "manifest-dir", "config-file") != "":
-		return "", usage(fmt.Errorf("--%s applies only to the member on this host. Add --local",
-			firstGiven(flags, "manifest-dir", "config-file")))
-	case !c.local && !needsURL:
+	if err := c.validateLocal(args, flags); err != nil {
+		return "", err
+	}
+	if !c.local && !c.needsLocalURL(args) {
 		return args[0], nil
-	case !needsURL && c.againstURLs == "" && c.restoredURLs == "" && !isCluster(args[0]):
-		return "", usage(fmt.Errorf("--local selects a cluster, but %[1]s is a backup. To compare the two, run "+
-			"`etcd-drill check %[1]s --against local` or, after a restore, `etcd-drill check %[1]s --restored local`", shell.Path(args[0])))
 	}
 	member, err := c.discoverLocal(ctx)
 	if err != nil {
@@ -55,28 +50,64 @@ func (c *checkCommand) resolveLocal(ctx context.Context, args []string, flags *p
 	if err := c.useCertificates(member.Client, flags); err != nil {
 		return "", err
 	}
-	if !needsURL {
+	if !c.needsLocalURL(args) {
 		return args[0], nil
 	}
-	source := member.ClientURLsSource()
+	url, err := clientURLOf(member)
+	if err != nil {
+		return "", err
+	}
+	c.announceLocalURL(url, member)
+	return c.useLocalURL(url, args), nil
+}
+
+// needsLocalURL reports whether the argument, --against or --restored stands for the member on this host.
+func (c *checkCommand) needsLocalURL(args []string) bool {
+	return len(args) == 0 || meansLocal(c.againstURLs) || meansLocal(c.restoredURLs)
+}
+
+// validateLocal returns a usage error if localFlags are set, but the command would not use the member on this host.
+func (c *checkCommand) validateLocal(args []string, flags *pflag.FlagSet) error {
+	name := firstGiven(flags, "manifest-dir", "config-file")
+	compares := c.againstURLs != "" || c.restoredURLs != ""
+	switch {
+	case c.needsLocalURL(args):
+	case !c.local && name != "":
+		return usage(fmt.Errorf("--%s applies only to the member on this host. Add --local", name))
+	case c.local && !compares && !isCluster(args[0]):
+		return usage(fmt.Errorf("--local selects a cluster, but %[1]s is a backup. To compare the two, run "+
+			"`etcd-drill check %[1]s --against local` or, after a restore, `etcd-drill check %[1]s --restored local`", shell.Path(args[0])))
+	}
+	return nil
+}
+
+// clientURLOf returns the member's first HTTP or HTTPS client URL, or a usage error if it has none.
+func clientURLOf(member node.Member) (string, error) {
 	i := slices.IndexFunc(member.ClientURLs, isURL)
 	if i < 0 {
 		return "", usage(fmt.Errorf("no HTTP or HTTPS client URL found in %s. Specify the URL, or set ETCD_ADVERTISE_CLIENT_URLS",
-			shell.Escape(source)))
+			shell.Escape(member.ClientURLsSource())))
 	}
-	url := member.ClientURLs[i]
+	return member.ClientURLs[i], nil
+}
+
+func (c *checkCommand) announceLocalURL(url string, member node.Member) {
 	if !c.quiet {
-		fmt.Fprintf(wrapped(os.Stderr), "Using %s from %s.\n", shell.Escape(url), shell.Escape(source))
+		fmt.Fprintf(wrapped(os.Stderr), "Using %s from %s.\n", shell.Escape(url), shell.Escape(member.ClientURLsSource()))
 	}
+}
+
+// useLocalURL puts the URL wherever the command line stands for the member on this host. It returns the backup or cluster to check.
+func (c *checkCommand) useLocalURL(url string, args []string) string {
 	for _, urls := range []*string{&c.againstURLs, &c.restoredURLs} {
 		if meansLocal(*urls) {
 			*urls = url
 		}
 	}
 	if len(args) == 0 {
-		return url, nil
+		return url
 	}
-	return args[0], nil
+	return args[0]
 }
 
 // discoverLocal finds the member on this host. If there is none that it can use, it returns a usage error.
