@@ -40,13 +40,10 @@ func (a *appFlags) add(flags *pflag.FlagSet) {
 	markAdvanced(flags, "app-timeout", "app-settle", "no-bump")
 }
 
-// runWithApp implements --app. By default, all members are lost, and an earlier snapshot is restored as the restore command would.
-func (r *rehearseCommand) runWithApp(ctx context.Context, flags *pflag.FlagSet) error {
-	if r.dryRun {
-		return usage(errors.New("--app cannot be used with --dry-run"))
-	}
+// planWithApp plans --app. By default, all members are lost, and an earlier snapshot is restored as the restore command would.
+func (r *rehearseCommand) planWithApp(_ context.Context, flags *pflag.FlagSet) (plan, error) {
 	if err := r.useApp(flags); err != nil {
-		return usage(err)
+		return plan{}, usage(err)
 	}
 	if !flags.Changed("lose") {
 		r.spec.Lose = faults.All
@@ -55,22 +52,18 @@ func (r *rehearseCommand) runWithApp(ctx context.Context, flags *pflag.FlagSet) 
 		r.recovery = "snapshot-before"
 	}
 	if err := setRecovery(&r.spec, r.recovery, true); err != nil {
-		return err
+		return plan{}, err
 	}
 	if r.spec.RouteOrDefault().NeedsSource() && r.spec.BumpRevision == 0 && !r.app.noBump {
 		r.spec.BumpRevision = recovery.UsualBump
 	}
 	if err := r.spec.Check(); err != nil {
-		return err
+		return plan{}, err
 	}
 	if reason := r.spec.Impossible(); reason != "" {
-		return usage(fmt.Errorf("%s. Use --lose all or --recovery restart", reason))
+		return plan{}, usage(fmt.Errorf("%s. Use --lose all or --recovery restart", reason))
 	}
-	specs := []drill.Spec{r.spec}
-	if err := r.checkMeasurable(specs); err != nil {
-		return err
-	}
-	return r.run(ctx, repeatSpecs(specs, r.count)...)
+	return plan{run: r.running(r.spec)}, r.checkMeasurable([]drill.Spec{r.spec})
 }
 
 // useApp replaces the workload with the script of --app.
@@ -89,24 +82,8 @@ func (r *rehearseCommand) useApp(flags *pflag.FlagSet) (err error) {
 	return nil
 }
 
-// checkAppFlags rejects the flags that --app cannot honor.
+// checkAppFlags rejects the values that --app cannot honor.
 func (r *rehearseCommand) checkAppFlags(flags *pflag.FlagSet) error {
-	if !flags.Changed("app") {
-		return fmt.Errorf("--%s requires --app", firstGiven(flags, appFlagNames()...))
-	}
-	if name := firstGiven(flags, "load", "keys", "value-size", "workers", "rpo", "max-lost"); name != "" {
-		return fmt.Errorf("--app cannot be used with --%s, because your application replaces the workload and its writes are not recorded", name)
-	}
-	others := []string{
-		"duration", "keep-going", "shrink", "interrupt", "old-data", "disaster", "runbook", "backup-command", "during", "history",
-		"restore-members", "kubernetes", "kube-apiserver",
-	}
-	if !flags.Changed("scenario") {
-		others = append(others, durationFlagNames()...)
-	}
-	if name := firstGiven(flags, others...); name != "" {
-		return fmt.Errorf("--app cannot be used with --%s", name)
-	}
 	switch {
 	case r.app.noBump && flags.Changed("bump-revision"):
 		return errors.New("--no-bump cannot be used with --bump-revision")
@@ -114,15 +91,11 @@ func (r *rehearseCommand) checkAppFlags(flags *pflag.FlagSet) error {
 		return fmt.Errorf("invalid --app-timeout %s: must be greater than 0", r.app.timeout)
 	case r.app.settle < 0:
 		return fmt.Errorf("invalid --app-settle %s: must not be negative", r.app.settle)
-	case r.count < 1:
-		return fmt.Errorf("invalid --count %d: must be at least 1", r.count)
 	case r.recovery != "" && r.recovery != "snapshot-before" && r.recovery != "replay" && r.recovery != "restart":
 		return errors.New("--app supports only --recovery snapshot-before, replay and restart")
 	}
 	return application.CheckRuntime(r.runtime)
 }
-
-func appFlagNames() []string { return []string{"app", "app-timeout", "app-settle", "no-bump"} }
 
 // appRun calls the --app script during one drill.
 type appRun struct {

@@ -92,14 +92,21 @@ func (c commandLine) isEnabled(flag string) bool {
 }
 
 // isInformational reports whether the command line only asks for help, shell completions or a dry run.
-func (c commandLine) isInformational() bool {
+func (c commandLine) isInformational() bool { return c.asksForHelp() || c.isDryRun() }
+
+// asksForHelp reports whether the command line only asks for help or shell completions.
+func (c commandLine) asksForHelp() bool {
 	if !c.cmd.HasParent() && len(c.args) > 0 { // cobra adds these commands only when it executes
 		if slices.Contains([]string{"help", cobra.ShellCompRequestCmd, cobra.ShellCompNoDescRequestCmd}, c.args[0]) {
 			return true
 		}
 	}
-	dryRun := c.isEnabled("dry-run") && c.cmd.Flags().Lookup("dry-run") != nil
-	return c.isEnabled("help") || dryRun || c.cmd.Name() == "plan" // plan is the deprecated name of rehearse --dry-run
+	return c.isEnabled("help")
+}
+
+// isDryRun reports whether the command line has --dry-run, or is plan, the deprecated name of rehearse --dry-run.
+func (c commandLine) isDryRun() bool {
+	return c.isEnabled("dry-run") && c.cmd.Flags().Lookup("dry-run") != nil || c.cmd.Name() == "plan"
 }
 
 // runsTest reports whether the command is backup, check, rehearse or observe, or one of their deprecated names.

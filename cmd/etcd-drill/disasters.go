@@ -14,20 +14,16 @@ import (
 // allDisasters is the --disaster value that selects every disaster.
 const allDisasters = "all"
 
-// runDisasters rehearses the disaster selected by --disaster, or all of them.
-func (r *rehearseCommand) runDisasters(ctx context.Context, flags *pflag.FlagSet) error {
-	conflicting := []string{"members", "fault", "lose", "during", "load", "recovery", "restore-members", "dry-run", "count", "interrupt"}
-	if name := firstGiven(flags, conflicting...); name != "" {
-		return usage(fmt.Errorf("--disaster cannot be used with --%s", name))
-	}
+// planDisasters plans the disaster selected by --disaster, or all of them.
+func (r *rehearseCommand) planDisasters(context.Context, *pflag.FlagSet) (plan, error) {
 	chosen := spec.Disasters()
 	if r.disaster != allDisasters {
 		disaster, err := spec.FindDisaster(r.disaster)
 		if err != nil {
-			return err
+			return plan{}, err
 		}
 		if reason := disaster.Skip(r.spec); reason != "" {
-			return usage(fmt.Errorf("--disaster %s %s", disaster.Name, reason))
+			return plan{}, usage(fmt.Errorf("--disaster %s %s", disaster.Name, reason))
 		}
 		chosen = []spec.Disaster{disaster}
 	}
@@ -40,12 +36,12 @@ func (r *rehearseCommand) runDisasters(ctx context.Context, flags *pflag.FlagSet
 			continue
 		}
 		if err := s.Check(); err != nil {
-			return err
+			return plan{}, err
 		}
 		specs = append(specs, s)
 	}
 	r.table = r.disaster == allDisasters
-	return r.run(ctx, specs...)
+	return plan{run: r.running(specs...)}, nil
 }
 
 // skipUnsupported moves the disasters whose faults the runtime cannot inject to the list of skipped disasters.

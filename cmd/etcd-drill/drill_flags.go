@@ -92,7 +92,7 @@ func (d *drillFlags) validate(flags *pflag.FlagSet) (err error) {
 		return err
 	}
 	// An empty value would silently disable the feature that the flag requests.
-	for _, name := range []string{"restored", "against", "runbook", "backup-command", "canary", "out", "metrics", "verify", "app", "profile"} {
+	for _, name := range flagNames("restored against runbook backup-command canary out metrics verify app profile scenario known") {
 		if flag := flags.Lookup(name); flag != nil && flag.Changed && flag.Value.String() == "" {
 			return usage(fmt.Errorf("--%s is empty. Check the command for an unset variable", name))
 		}

@@ -30,14 +30,14 @@ type job struct {
 
 func newJob(line commandLine) *job {
 	j := &job{line: line, talk: newConversation(line)}
-	if line.isInformational() || j.talk != nil {
+	if line.asksForHelp() || j.talk != nil {
 		return j
 	}
 	name, err := metricsName(line)
 	if line.has(metricsFlag) {
 		if refusal := checkMetricsPath(line); refusal != nil {
 			err = refusal
-		} else {
+		} else if !line.isDryRun() {
 			j.metrics = &metricsFile{path: line.flags[metricsFlag], command: line.command(), name: name}
 		}
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/hunt/explore"
 	"github.com/etcd-drill/etcd-drill/internal/scenario"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
 	"github.com/etcd-drill/etcd-drill/scenarios/builtin"
 )
 
@@ -82,6 +83,10 @@ func reasonToSkip(s drill.Spec, machine explore.Machine) string {
 		return err.Error()
 	}
 	parsed, _ := spec.ParseScenario(s) // the spec has been checked
+	bumps := slices.ContainsFunc(parsed.Steps, func(step scenario.Step) bool { return step.Bump > 0 })
+	if i := slices.IndexFunc(machine.EtcdVersions, verify.LacksBump); bumps && i >= 0 {
+		return fmt.Sprintf("etcd %s cannot bump the revision", machine.EtcdVersions[i])
+	}
 	if !slices.ContainsFunc(parsed.Steps, func(step scenario.Step) bool { return step.Request == scenario.RequestFillLog }) {
 		return ""
 	}

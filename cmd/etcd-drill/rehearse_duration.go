@@ -34,11 +34,6 @@ func (d *durationFlags) add(flags *pflag.FlagSet) {
 	d.huntFlags.add(flags)
 }
 
-// durationFlagNames returns the names of durationFlags.
-func durationFlagNames() []string {
-	return []string{"duration", "shard", "known", "keep-going", "shrink"}
-}
-
 const (
 	// randomRehearsalTimeout is the default for --timeout with --duration. The rehearsals are short, and one that hangs must not
 	// consume the whole duration.
@@ -54,16 +49,8 @@ const (
 	maxWithoutVerdict = 5
 )
 
-// validateDuration checks the flags for --duration and sets their defaults.
+// validateDuration checks the values for --duration, and sets the defaults.
 func (r *rehearseCommand) validateDuration(flags *pflag.FlagSet) error {
-	if !flags.Changed("duration") {
-		name := firstGiven(flags, durationFlagNames()...)
-		modes := "--duration, --scenario"
-		if name == "keep-going" {
-			modes = "--duration"
-		}
-		return usage(fmt.Errorf("--%s requires %s, or --interrupt with an operation of a member and without --interrupt-at", name, modes))
-	}
 	if err := requirePositive("duration", r.duration); err != nil {
 		return err
 	}
@@ -74,9 +61,7 @@ func (r *rehearseCommand) validateDuration(flags *pflag.FlagSet) error {
 	if r.recovery == recoveryAll {
 		return usage(errors.New("--duration cannot be used with --recovery all. Omit --recovery to choose randomly from all methods"))
 	}
-	if err := r.validateExploration(flags, "--duration"); err != nil {
-		return err
-	}
+	r.setExplorationDefaults(flags)
 	if r.spec.Interrupt != "" {
 		if err := r.validateInterrupt(flags); err != nil {
 			return err
@@ -86,16 +71,8 @@ func (r *rehearseCommand) validateDuration(flags *pflag.FlagSet) error {
 	return r.prepareDraws(&exploration{}, flags, explore.Machine{Abilities: harness.Abilities{Local: true}})
 }
 
-// validateExploration checks the flags that --duration and a sweep have in common, and sets their defaults. The mode describes the former
-// or the latter in errors.
-func (r *rehearseCommand) validateExploration(flags *pflag.FlagSet, mode string) error {
-	conflicting := []string{
-		"count", "dry-run", "runbook", "backup-command", "disaster", "interrupt-at", "kubernetes", "kube-apiserver",
-		"encryption-provider-config", "etcd-prefix", "metrics",
-	}
-	if name := firstGiven(flags, conflicting...); name != "" {
-		return usage(fmt.Errorf("%s cannot be used with --%s", mode, name))
-	}
+// setExplorationDefaults sets the defaults that --duration and a sweep have in common.
+func (r *rehearseCommand) setExplorationDefaults(flags *pflag.FlagSet) {
 	if !flags.Changed("timeout") {
 		r.timeout = randomRehearsalTimeout
 	}
@@ -103,7 +80,6 @@ func (r *rehearseCommand) validateExploration(flags *pflag.FlagSet, mode string)
 		year, month, day := time.Now().UTC().Date()
 		r.spec.Seed = uint64(year*10000 + int(month)*100 + day) // the date as YYYYMMDD
 	}
-	return nil
 }
 
 // newExplorer returns an explorer that randomizes the settings that the user did not specify.
@@ -153,7 +129,7 @@ func (r *rehearseCommand) newExplorer(flags *pflag.FlagSet, machine explore.Mach
 // describesDisaster reports whether the user has fixed something about the disaster, the recovery or its result. A sequence has many of
 // each, so it could not honor that.
 func (r *rehearseCommand) describesDisaster(flags *pflag.FlagSet) bool {
-	fixed := firstGiven(flags, append(flagsThatStepsReplace(), "verify", "verify-timeout", "rto", "rpo", "max-lost")...)
+	fixed := firstGiven(flags, flagNames(flagsOfDisaster, flagsOfTargets, "verify")...)
 	changesVersion := r.spec.RestoreEtcd != "" && r.spec.RestoreEtcd != r.spec.Etcd
 	return fixed != "" || changesVersion || r.spec.Workload == drill.Idle
 }
@@ -163,7 +139,10 @@ func (r *rehearseCommand) fixedArgs(flags *pflag.FlagSet) (args []string) {
 	if r.etcd != "" { // it may come from the environment
 		args = append(args, "--etcd", r.etcd)
 	}
-	omitted := append(durationFlagNames(), "seed", "out", "quiet", "write-out", "keep", "runtime", "etcd", "etcd-flag", labelFlag)
+	omitted := flagNames(flagsOfHunt, "duration keep-going seed out quiet write-out keep runtime etcd etcd-flag", labelFlag)
+	if r.script == "" {
+		omitted = append(omitted, "verify-timeout")
+	}
 	flags.Visit(func(flag *pflag.Flag) {
 		switch {
 		case slices.Contains(omitted, flag.Name):
@@ -179,13 +158,13 @@ func (r *rehearseCommand) fixedArgs(flags *pflag.FlagSet) (args []string) {
 	return args
 }
 
-// runForDuration implements --duration.
-func (r *rehearseCommand) runForDuration(ctx context.Context, flags *pflag.FlagSet) error {
-	if err := r.validateDuration(flags); err != nil {
-		return err
-	}
+// planForDuration plans --duration.
+func (r *rehearseCommand) planForDuration(_ context.Context, flags *pflag.FlagSet) (plan, error) {
 	prepare := func(e *exploration, machine explore.Machine) error { return r.prepareDraws(e, flags, machine) }
-	return r.explore(ctx, flags, prepare, func(e *exploration) error { return e.runUntil(ctx, time.Now().Add(r.duration)) })
+	run := func(ctx context.Context) error {
+		return r.explore(ctx, flags, prepare, func(e *exploration) error { return e.runUntil(ctx, time.Now().Add(r.duration)) })
+	}
+	return plan{run: run}, r.validateDuration(flags)
 }
 
 // prepareDraws sets the sources from which the exploration draws its rehearsals and crash points on the machine.

@@ -5,13 +5,15 @@ import (
 	"context"
 	"fmt"
 	"os/exec"
-	"slices"
+	"path/filepath"
 	"strings"
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/drill"
 	"github.com/etcd-drill/etcd-drill/harness/host"
 	"github.com/etcd-drill/etcd-drill/harness/linked"
+	"github.com/etcd-drill/etcd-drill/harness/release"
+	"github.com/etcd-drill/etcd-drill/internal/hunt/explore"
 	"github.com/etcd-drill/etcd-drill/internal/scenario"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/internal/sys/exitcause"
@@ -19,12 +21,12 @@ import (
 
 // checkEtcdFlags returns a usage error for an --etcd-flag with which the members could not start.
 //
-// Only the embedded etcd can be asked in advance. A different build can have other flags and accept other words, so its flags are
-// rejected only for a malformed number, duration or Boolean.
+// Only the embedded etcd and local builds can be asked in advance. A different build can have other flags and accept other words, so its
+// flags are rejected only for a malformed number, duration or Boolean.
 func (r *rehearseCommand) checkEtcdFlags(ctx context.Context) error {
-	isEmbedded := linked.Etcd().Is(r.spec.Etcd) || r.spec.Etcd == "" && r.runtime != string(host.Kube)
+	isEmbedded := r.programOf(r.spec.Etcd) == linked.Etcd().Program
 	for setting := range strings.FieldsSeq(r.spec.EtcdFlags) {
-		rejection := embeddedEtcdRejects(ctx, setting)
+		rejection := r.builds.rejection(ctx, linked.Etcd().Program, setting)
 		isMalformed := strings.HasSuffix(rejection, ": parse error") // see errParse in package flag
 		if rejection != "" && isEmbedded || isMalformed {
 			reason := cmp.Or(scenario.ExplainEtcdFlag(setting), fmt.Errorf("etcd reports: %s. See `etcd-drill etcd --help`", rejection))
@@ -34,12 +36,29 @@ func (r *rehearseCommand) checkEtcdFlags(ctx context.Context) error {
 	if err := spec.CheckRaftTiming(r.spec); err != nil {
 		return usage(fmt.Errorf("invalid --etcd-flag: %w", err))
 	}
+	return r.checkBuilds(ctx, drill.Spec{Etcd: r.spec.Etcd, EtcdFlags: r.spec.EtcdFlags}) // the mode decides whether other builds run
+}
+
+// checkBuildsOfAll returns the first error of checkBuilds.
+func (r *rehearseCommand) checkBuildsOfAll(ctx context.Context, specs []drill.Spec) error {
+	for _, s := range specs {
+		if err := r.checkBuilds(ctx, s); err != nil {
+			return err
+		}
+	}
 	return nil
 }
 
-// checkInstallations returns an error if the runtime cannot run one of a scenario's steps, or if the scenario upgrades to the embedded etcd
-// with a flag that this lacks. The run asks the other builds.
-func (r *rehearseCommand) checkInstallations(ctx context.Context, s drill.Spec) error {
+// checkBuilds returns a usage error if the builds are known to rule out a rehearsal.
+func (r *rehearseCommand) checkBuilds(ctx context.Context, s drill.Spec) error {
+	if err := spec.CheckBuilds(s, r.askBuilds(ctx, s, nil)); err != nil {
+		return usage(err)
+	}
+	return nil
+}
+
+// checkInstallations returns an error if the runtime cannot run one of a scenario's steps, or if the builds are known to rule one out.
+func (r *rehearseCommand) checkInstallations(ctx context.Context, s drill.Spec, set scenarioSet) error {
 	parsed, err := spec.ParseScenario(s)
 	if err != nil {
 		return err
@@ -49,29 +68,82 @@ func (r *rehearseCommand) checkInstallations(ctx context.Context, s drill.Spec) 
 			return spec.InScenarioFile(s, &scenario.Error{Line: step.Line, Text: err.Error()})
 		}
 	}
-	i := slices.IndexFunc(parsed.Setup.Builds, func(build scenario.Build) bool { return linked.Etcd().Is(build.Name) })
-	if i < 0 || !slices.ContainsFunc(parsed.Steps, func(step scenario.Step) bool { return step.Moves() != "" }) {
+	builds := r.askBuilds(ctx, s, parsed.Steps)
+	machine := explore.Machine{EtcdVersions: []string{builds[0].Version, builds[len(builds)-1].Version}}
+	if set.skip != nil && set.skip(s, machine) != "" {
 		return nil
 	}
-	embedded := parsed.Setup.Builds[i]
-	for setting := range strings.FieldsSeq(s.EtcdFlags) {
-		embedded.Rejects = map[string]string{setting: embeddedEtcdRejects(ctx, setting)}
-		if err := embedded.CheckFlag(setting); err != nil {
-			return spec.InScenarioFile(s, err)
-		}
-	}
-	return nil
+	return spec.InScenarioFile(s, spec.CheckBuilds(s, builds))
 }
 
-// embeddedEtcdRejects returns the embedded etcd's objection to a flag. It returns "" if there is none, or if etcd cannot be asked. With
-// --version, etcd exits as soon as it has parsed its flags (server/etcdmain/config.go, parse).
-func embeddedEtcdRejects(ctx context.Context, setting string) string {
+// askBuilds returns the spec's builds. Those that are on this machine are asked about the flags of the spec and of the steps, and for their
+// version if it matters. The run asks the others.
+func (r *rehearseCommand) askBuilds(ctx context.Context, s drill.Spec, steps []scenario.Step) []scenario.Build {
+	builds := spec.Builds(s)
+	settings := strings.Fields(s.EtcdFlags)
+	needsVersion := len(builds) > 1 || s.BumpRevision > 0 || len(steps) > 0
+	for _, step := range steps {
+		settings = append(settings, step.EtcdFlags...)
+	}
+	for i := range builds {
+		build := &builds[i]
+		program := r.programOf(build.Name)
+		if program == "" {
+			continue
+		}
+		build.Rejects = map[string]string{}
+		for _, setting := range settings {
+			build.Rejects[setting] = r.builds.rejection(ctx, program, setting)
+		}
+		if program == linked.Etcd().Program {
+			build.Version = linked.Etcd().Version
+		} else if needsVersion {
+			build.Version, _ = release.ParseVersion(r.builds.ask(ctx, program, "--version")) // the run reports a build that does not work
+		}
+	}
+	return builds
+}
+
+// programOf returns the path of a build's etcd binary, or "" if the build is neither embedded nor local.
+func (r *rehearseCommand) programOf(etcd string) string {
+	switch {
+	case linked.Etcd().Is(etcd) || etcd == "" && r.runtime != string(host.Kube):
+		return linked.Etcd().Program
+	case release.IsProgram(etcd):
+		return etcd
+	case release.IsFolder(etcd):
+		return filepath.Join(etcd, "etcd")
+	}
+	return ""
+}
+
+// localBuilds remembers the output of etcd binaries by command line, because scenario files ask the same questions.
+type localBuilds map[string]string
+
+// rejection returns an etcd binary's objection to a flag. It returns "" if there is none, or if etcd cannot be asked. With --version, etcd
+// exits as soon as it has parsed its flags (server/etcdmain/config.go, parse).
+func (b *localBuilds) rejection(ctx context.Context, program, setting string) string {
+	return exitcause.FlagError(strings.NewReader(b.ask(ctx, program, "--"+setting, "--version")))
+}
+
+// ask returns the output of an etcd binary.
+func (b *localBuilds) ask(ctx context.Context, program string, args ...string) string {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
-	etcd := exec.CommandContext(ctx, linked.Etcd().Program, "--"+setting, "--version")
-	etcd.Args[0] = "etcd"
-	output, _ := etcd.CombinedOutput() // if this fails for another reason, the members report the flag when they start
-	return exitcause.FlagError(strings.NewReader(string(output)))
+	etcd := exec.CommandContext(ctx, program, args...)
+	if output, isKnown := (*b)[etcd.String()]; isKnown {
+		return output
+	}
+	if program == linked.Etcd().Program {
+		etcd.Args[0] = "etcd"
+	}
+	etcd.WaitDelay = time.Second
+	output, _ := etcd.CombinedOutput() // if this fails for another reason, the run reports it
+	if *b == nil {
+		*b = localBuilds{}
+	}
+	(*b)[etcd.String()] = string(output)
+	return string(output)
 }
 
 // raftTimingLine returns the last line of a scenario file that sets one of the flags of spec.CheckRaftTiming.

@@ -1,7 +1,9 @@
 package main
 
 import (
+	"errors"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"testing"
 
@@ -39,14 +41,35 @@ func TestEtcdFlagsAreCheckedBeforeAnythingStarts(t *testing.T) {
 	}
 }
 
-func TestAFlagThatABuildRejectsIsQuoted(t *testing.T) {
-	etcdtest.SkipIfShort(t)
-	t.Parallel()
-	cmd := rehearseIn(t, nil, "--etcd . --members 1 --fault kill --etcd-flag my-own=1 --out run")
+// localBuild returns a rehearse command whose working directory has etcd, etcdctl and etcdutl.
+func localBuild(t *testing.T, args string) *exec.Cmd {
+	t.Helper()
+	cmd := rehearseIn(t, nil, args)
 	for _, name := range []string{"etcd", "etcdctl", "etcdutl"} {
 		if err := os.Symlink(cmd.Path, filepath.Join(cmd.Dir, name)); err != nil {
 			t.Fatal(err)
 		}
+	}
+	return cmd
+}
+
+func TestALocalBuildIsAskedAboutFlags(t *testing.T) {
+	t.Parallel()
+	NewWithT(t).Expect(requireExit(t, localBuild(t, "--dry-run --etcd . --etcd-flag my-own=1"), exitUsage)).To(
+		ContainSubstring("flag provided but not defined: -my-own"))
+	requireExit(t, localBuild(t, "--dry-run --etcd . --etcd-flag max-wals=1"), exitPassed)
+}
+
+func TestAFlagThatABuildRejectsIsQuoted(t *testing.T) {
+	etcdtest.SkipIfShort(t)
+	t.Parallel()
+	cmd := localBuild(t, "--etcd . --members 1 --fault kill --etcd-flag my-own=1 --out run")
+	etcd := filepath.Join(cmd.Dir, "etcd")
+	hidden := filepath.Join(t.TempDir(), "etcd")
+	// Like an image, this build cannot be asked in advance.
+	wrapper := "#!/bin/sh\n[ \"$2\" = --version ] || exec '" + hidden + "' \"$@\"\n"
+	if err := errors.Join(os.Rename(etcd, hidden), os.WriteFile(etcd, []byte(wrapper), 0o700)); err != nil {
+		t.Fatal(err)
 	}
 	NewWithT(t).Expect(requireExit(t, cmd, exitNoVerdict)).To(And(
 		ContainSubstring("flag provided but not defined: -my-own"), Not(ContainSubstring("grpc-proxy"))))

@@ -45,9 +45,6 @@ func (h *huntFlags) newHunt(flags *pflag.FlagSet) (*hunt.Hunt, error) {
 	if !flags.Changed("known") {
 		return hunt.New(nil), nil
 	}
-	if h.known == "" {
-		return nil, usage(errors.New("--known is empty. Check the command for an unset variable"))
-	}
 	text, err := os.ReadFile(h.known)
 	if err != nil {
 		return nil, usage(fmt.Errorf("read --known: %w", err))
@@ -98,6 +95,9 @@ func specsOf(c hunt.Case) ([]drill.Spec, error) {
 	if c.Steps != nil {
 		r.spec.Scenario = c.File()
 		return []drill.Spec{r.spec}, r.spec.Check()
+	}
+	if _, err := r.selectMode(flags); err != nil {
+		return nil, err
 	}
 	specs, err := r.specs(flags)
 	if err != nil {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 
 	"github.com/spf13/pflag"
@@ -12,16 +13,20 @@ import (
 // interruptKeys is the default for --keys with --interrupt. It is small because every repeated restore rewrites all keys.
 const interruptKeys = 100
 
-// validateInterrupt checks the flags for --interrupt and fills in the spec.
+// planInterruption plans a single run with --interrupt.
+func (r *rehearseCommand) planInterruption(_ context.Context, flags *pflag.FlagSet) (plan, error) {
+	if err := r.validateInterrupt(flags); err != nil {
+		return plan{}, err
+	}
+	specs, err := r.specs(flags)
+	return plan{run: r.running(specs...)}, err
+}
+
+// validateInterrupt checks the values for --interrupt and fills in the spec.
 func (r *rehearseCommand) validateInterrupt(flags *pflag.FlagSet) error {
 	switch {
-	case flags.Changed("lose") || flags.Changed("during") || r.dryRun || r.disaster != "":
-		return usage(errors.New("--interrupt cannot be used with --lose, --during, --disaster or --dry-run"))
 	case r.recovery == recoveryAll:
 		return usage(errors.New("--interrupt cannot be used with --recovery all"))
-	case flags.Changed("rto") || flags.Changed("rpo") || flags.Changed("max-lost") || flags.Changed("verify"):
-		return usage(errors.New("--interrupt cannot be used with --rto, --rpo, --max-lost or --verify, " +
-			"because it does not leave a recovered cluster to measure or verify"))
 	case flags.Changed("runtime") && r.runtime != string(host.Process):
 		return usage(errors.New("--interrupt requires local processes and root privileges on Linux. Use --runtime process"))
 	}

@@ -61,29 +61,24 @@ func (r *rehearseCommand) pointsConfig(flags *pflag.FlagSet, machine explore.Mac
 	}
 }
 
-// isSweep reports whether the flags ask to crash a member at each file operation in turn.
-func (r *rehearseCommand) isSweep(flags *pflag.FlagSet) bool {
-	return r.spec.Interrupt.IsOperation() && !flags.Changed("interrupt-at") && !flags.Changed("duration")
-}
-
-// sweep records the file operations of --interrupt, and crashes the member at each of them.
-func (r *rehearseCommand) sweep(ctx context.Context, flags *pflag.FlagSet) error {
+// planSweep plans to record the file operations of --interrupt, and to crash the member at each of them.
+func (r *rehearseCommand) planSweep(_ context.Context, flags *pflag.FlagSet) (plan, error) {
 	if err := r.validateInterrupt(flags); err != nil {
-		return err
+		return plan{}, err
 	}
-	if err := r.validateExploration(flags, "--interrupt without --interrupt-at"); err != nil {
-		return err
-	}
+	r.setExplorationDefaults(flags)
 	recording, err := explore.NewRecording(r.pointsConfig(flags, explore.Machine{}))
 	if err != nil {
-		return err
+		return plan{}, err
 	}
 	r.spec = recording.Spec // for the report of a sweep that cannot start
 	prepare := func(e *exploration, _ explore.Machine) error {
 		e.sweep = &report.Sweep{}
 		return nil
 	}
-	return r.explore(ctx, flags, prepare, func(e *exploration) error { return e.sweepPoints(ctx, recording, r.shard) })
+	return plan{run: func(ctx context.Context) error {
+		return r.explore(ctx, flags, prepare, func(e *exploration) error { return e.sweepPoints(ctx, recording, r.shard) })
+	}}, nil
 }
 
 // sweepPoints runs the recording, and then the shard's crash points.

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"slices"
 	"strings"
 	"time"
 
@@ -69,7 +68,7 @@ func (c *conversation) end(code int, unreported error) {
 var errParentExited = errors.New("the process that started etcd-drill has exited")
 
 // serveCaller implements --app -.
-func (r *rehearseCommand) serveCaller(ctx context.Context, flags *pflag.FlagSet, talk *conversation) (err error) {
+func (r *rehearseCommand) serveCaller(ctx context.Context) (err error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	parent.OnExit(ctx, func() { cancel(errParentExited) })
@@ -77,9 +76,6 @@ func (r *rehearseCommand) serveCaller(ctx context.Context, flags *pflag.FlagSet,
 		if err := parent.LeaveGroup(); err != nil {
 			return fmt.Errorf("leave the test's process group: %w", err)
 		}
-	}
-	if err := r.prepareForCaller(ctx, flags); err != nil {
-		return err
 	}
 	ctx, stop := context.WithTimeoutCause(ctx, r.timeout, timeoutError(r.timeout))
 	defer stop()
@@ -111,10 +107,10 @@ func (r *rehearseCommand) serveCaller(ctx context.Context, flags *pflag.FlagSet,
 	}
 	if err == nil {
 		batch.console.mute()
-		err = protocol.Serve(ctx, quietBetweenSteps{Cluster: cluster, console: batch.console}, first, requests, talk.out)
+		err = protocol.Serve(ctx, quietBetweenSteps{Cluster: cluster, console: batch.console}, first, requests, r.talk.out)
 		batch.console.unmute()
 	}
-	return talk.finish(ctx, cluster, err)
+	return r.talk.finish(ctx, cluster, err)
 }
 
 // finish ends the run, and prepares the last line. stepErr is nil if the test has sent "finish".
@@ -150,34 +146,15 @@ func withCancellation(ctx context.Context, err error) error {
 	return err
 }
 
-// flagsForCaller returns the flags that --app - honors.
-func flagsForCaller() []string {
-	return []string{"members", "tls", "auth", "separate-wal", "etcd", "etcd-flag", "runtime", "fault", "seed", "timeout", "out", "quiet"}
-}
-
-// prepareForCaller validates the flags of --app -, and completes the spec.
-func (r *rehearseCommand) prepareForCaller(ctx context.Context, flags *pflag.FlagSet) (err error) {
-	flags.Visit(func(flag *pflag.Flag) {
-		if err == nil && flag.Name != "app" && !slices.Contains(flagsForCaller(), flag.Name) {
-			err = fmt.Errorf("--app - cannot be used with --%s. It accepts only --%s", flag.Name, strings.Join(flagsForCaller(), ", --"))
-		}
-	})
-	if err == nil {
-		err = application.CheckRuntime(r.runtime)
-	}
-	if err != nil {
-		return usage(err)
-	}
-	if err := r.validate(flags); err != nil {
-		return err
-	}
-	if err := r.checkEtcdFlags(ctx); err != nil {
-		return err
+// planForCaller plans --app -.
+func (r *rehearseCommand) planForCaller(context.Context, *pflag.FlagSet) (plan, error) {
+	if err := application.CheckRuntime(r.runtime); err != nil {
+		return plan{}, usage(err)
 	}
 	r.spec = spec.ForApplicationTest(r.spec)
 	r.needs = spec.Needs(r.spec)
 	r.keep = drill.KeepNone // the data is the user's, and the run directory is often uploaded
-	return r.spec.Check()
+	return plan{run: r.serveCaller}, r.spec.Check()
 }
 
 // quietBetweenSteps shows no progress while the test has the turn.

@@ -15,6 +15,12 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 )
 
+// checkRuntime returns the usage error with which the runtime would fail to open. It contacts no runtime.
+func (r *rehearseCommand) checkRuntime() error {
+	_, err := host.Config{Choice: host.Choice(r.runtime), Etcd: r.spec.Etcd}.Settled()
+	return cmp.Or(r.checkKubeFlags(), err)
+}
+
 // previewRuntime tells the user of a dry run if the faults would select a different runtime than usual, or prevent the rehearsals. That is
 // only a warning, because the printed commands are meant for other machines. It contacts no runtime for faults that all of them support,
 // and never contacts Kubernetes.
@@ -30,7 +36,7 @@ func (r *rehearseCommand) previewRuntime(ctx context.Context, specs []drill.Spec
 		ExpireCertificate: lacking,
 	}
 	cfg, _, err := r.config()
-	if r.needs(bare) == nil || cfg.Choice == host.Kube || err != nil {
+	if r.needs(bare) == nil || cfg.Choice == host.Kube || err != nil { // checkRuntime has reported the usage errors
 		return
 	}
 	selection, err := doctor.Select(ctx, cfg)

@@ -44,30 +44,50 @@ type scenarioText struct {
 	isSkipped bool
 }
 
-// runScenarios implements --scenario. It validates all files before it runs the first.
-func (r *rehearseCommand) runScenarios(ctx context.Context, flags *pflag.FlagSet) error {
-	if err := r.checkScenarioFlags(flags); err != nil {
-		return usage(err)
-	}
-	if firstGiven(flags, appFlagNames()...) != "" {
+// planScenarios plans --scenario. It validates all files, so that none runs if one has a mistake.
+func (r *rehearseCommand) planScenarios(ctx context.Context, flags *pflag.FlagSet) (plan, error) {
+	if flags.Changed("app") {
 		if err := r.useApp(flags); err != nil {
-			return usage(err)
+			return plan{}, usage(err)
 		}
 	}
 	set, err := r.loadScenarios(flags)
 	if err != nil {
-		return usage(err)
+		return plan{}, usage(err)
 	}
 	if _, isSet := os.LookupEnv(assertions.Variable); !isSet {
 		r.assertions = set.assertions
 	}
-	var specs []drill.Spec
+	specs, err := r.parseScenarios(ctx, set, flags)
+	if err != nil {
+		return plan{}, usage(err)
+	}
+	classifier, err := r.newScenarioHunt(flags, set.known)
+	if err != nil {
+		return plan{}, err
+	}
+	specs = explore.InShard(r.shard, specs)
+	batch := &drillBatch{flags: &r.drillFlags, specs: specs, hunt: classifier, skipsUnsupported: set.skip != nil}
+	preview := func(ctx context.Context) error {
+		if len(specs) == 0 {
+			return usage(fmt.Errorf("--shard %s is empty, because there are more shards than scenarios. Use fewer shards", &r.shard))
+		}
+		if set.skip == nil {
+			r.previewRuntime(ctx, specs)
+		}
+		return r.previewScenarios(specs, flags.Changed("seed"))
+	}
+	return plan{run: scenarioBatch{drillBatch: batch, shard: r.shard, skip: set.skip}.run, preview: preview}, nil
+}
+
+// parseScenarios returns the specs of a set's files, and stores their targets. The error has the mistakes of all files.
+func (r *rehearseCommand) parseScenarios(ctx context.Context, set scenarioSet, flags *pflag.FlagSet) (specs []drill.Spec, _ error) {
 	var mistakes []error
 	goals := map[string]drill.Goals{}
 	for _, file := range set.files {
 		s, targets, err := r.parseScenario(file, flags)
 		if err == nil {
-			err = r.checkInstallations(ctx, s)
+			err = r.checkInstallations(ctx, s, set)
 		}
 		if file.isSkipped {
 			err = nil
@@ -76,53 +96,8 @@ func (r *rehearseCommand) runScenarios(ctx context.Context, flags *pflag.FlagSet
 		goals[file.name] = targets
 		mistakes = append(mistakes, err)
 	}
-	if err := errors.Join(mistakes...); err != nil {
-		return usage(err)
-	}
 	r.scenarioGoals = goals
-	classifier, err := r.newScenarioHunt(flags, set.known)
-	if err != nil {
-		return err
-	}
-	specs = explore.InShard(r.shard, specs)
-	if !r.dryRun {
-		batch := &drillBatch{flags: &r.drillFlags, specs: specs, hunt: classifier, skipsUnsupported: set.skip != nil}
-		return scenarioBatch{drillBatch: batch, shard: r.shard, skip: set.skip}.run(ctx)
-	}
-	if len(specs) == 0 {
-		return usage(fmt.Errorf("--shard %s is empty, because there are more shards than scenarios. Use fewer shards", &r.shard))
-	}
-	if set.skip == nil {
-		r.previewRuntime(ctx, specs)
-	}
-	return r.previewScenarios(specs, flags.Changed("seed"))
-}
-
-// flagsThatStepsReplace returns the flags that describe a rehearsal's disaster and recovery.
-func flagsThatStepsReplace() []string {
-	return []string{"fault", "lose", "during", "history", "survivors", "recovery", "restore-members", "bump-revision", "no-bump"}
-}
-
-// checkScenarioFlags rejects the flags that --scenario cannot honor.
-func (r *rehearseCommand) checkScenarioFlags(flags *pflag.FlagSet) error {
-	if name := firstGiven(flags, flagsThatStepsReplace()...); name != "" {
-		return fmt.Errorf("--scenario cannot be used with --%s, because the file's steps describe the disaster and the recovery", name)
-	}
-	others := []string{
-		"duration", "keep-going", "interrupt", "interrupt-at", "old-data", "disaster", "runbook", "backup-command", "kubernetes",
-		"kube-apiserver", "verify", "verify-timeout",
-	}
-	switch name := firstGiven(flags, others...); {
-	case name != "":
-		return fmt.Errorf("--scenario cannot be used with --%s", name)
-	case r.scenario == "":
-		return errors.New("--scenario is empty. Check the command for an unset variable")
-	case r.count < 1:
-		return fmt.Errorf("invalid --count %d: must be at least 1", r.count)
-	case r.count > 1 && r.dryRun:
-		return errors.New("--count cannot be used with --dry-run")
-	}
-	return nil
+	return specs, errors.Join(mistakes...)
 }
 
 // readScenarioSet reads the file or the directory at a path.

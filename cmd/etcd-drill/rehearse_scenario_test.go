@@ -66,7 +66,7 @@ func TestScenarioMistakesAreUsageErrors(t *testing.T) {
 		"no such file":                 {args: "--scenario b.yaml"},
 	} {
 		r, flags := scenarioCommand(t, map[string]string{"a.yaml": c.text}, strings.Fields("--dry-run --scenario . "+c.args)...)
-		if err := r.runScenarios(t.Context(), flags); !errors.As(err, new(usageError)) || !strings.Contains(err.Error(), want) {
+		if _, _, err := r.plan(t.Context(), flags); !errors.As(err, new(usageError)) || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want a usage error with %q", err, want)
 		}
 	}

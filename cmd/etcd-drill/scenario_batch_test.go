@@ -39,7 +39,11 @@ func TestShardsRunEveryScenarioOnce(t *testing.T) {
 		}
 	}
 	r, flags := scenarioCommand(t, map[string]string{"a.yaml": "steps: [compact]"}, "--scenario", ".", "--shard", "2/2")
-	if err := r.runScenarios(t.Context(), flags); !errors.Is(err, resultError{result: report.NoVerdict}) {
+	p, _, err := r.plan(t.Context(), flags)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := p.run(t.Context()); !errors.Is(err, resultError{result: report.NoVerdict}) {
 		t.Errorf("got %v for an empty shard, want no verdict", err)
 	}
 }

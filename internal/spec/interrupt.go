@@ -21,14 +21,22 @@ const (
 	InterruptRunbook Interruption = "runbook" // the script that Runbook generates
 )
 
+// CheckInterruption returns an error if i is neither empty nor a known value.
+func CheckInterruption(i Interruption) error {
+	if i == "" || i.IsProcedure() || i.IsOperation() {
+		return nil
+	}
+	return fmt.Errorf("unknown --interrupt value %q; choose one of %s, %s, %s", i, InterruptRestore, InterruptRunbook,
+		strings.Join(Operations(), ", "))
+}
+
 // checkInterrupt rejects options that cannot be combined with --interrupt.
 func (s Spec) checkInterrupt() error {
 	switch {
 	case s.Interrupt == "" && s.OldData:
 		return errors.New("--old-data requires --interrupt; in other rehearsals, --fault determines which data the members keep")
-	case s.Interrupt != "" && s.Interrupt != InterruptRestore && s.Interrupt != InterruptRunbook && !s.Interrupt.IsOperation():
-		return fmt.Errorf("unknown --interrupt value %q; choose one of %s, %s, %s", s.Interrupt, InterruptRestore, InterruptRunbook,
-			strings.Join(Operations(), ", "))
+	case CheckInterruption(s.Interrupt) != nil:
+		return CheckInterruption(s.Interrupt)
 	case s.InterruptAt != "" && !s.Interrupt.IsOperation():
 		return errors.New("--interrupt-at requires --interrupt with one of " + strings.Join(Operations(), ", "))
 	case s.Interrupt == "":

@@ -1,0 +1,60 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"os"
+
+	"github.com/etcd-drill/etcd-drill/drill"
+	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
+)
+
+// previewing returns a function that prints the commands of the rehearsals.
+func (r *rehearseCommand) previewing(specs []drill.Spec) func(context.Context) error {
+	return func(ctx context.Context) error {
+		r.previewRuntime(ctx, specs)
+		return preview(specs, r.output)
+	}
+}
+
+// preview prints the rehearsals as commands.
+func preview(specs []drill.Spec, out output) error {
+	var previews []drill.Preview
+	for _, spec := range specs {
+		p, err := drill.NewPreview(spec, harness.HostPlaces{})
+		if err != nil {
+			return err
+		}
+		previews = append(previews, p)
+	}
+	if out.json() {
+		return report.WriteJSON(os.Stdout, previews)
+	}
+	return writePreviews(os.Stdout, previews) // a script, which must not be wrapped again
+}
+
+// writePreviews prints the commands of the rehearsals. The commands are destructive, so they are wrapped in a here-document that a shell
+// does not execute.
+func writePreviews(w io.Writer, previews []drill.Preview) error {
+	lines := shell.Comment("These commands show what a rehearsal does. They kill etcd and can delete data. To prevent accidents, they " +
+		"are wrapped in a here-document, so nothing runs if you paste the whole output into a shell.")
+	for i, p := range previews {
+		lines = append(lines, "")
+		lines = append(lines, shell.Comment(fmt.Sprintf("rehearsal %d of %d: %s", i+1, len(previews), p.Spec.Title()))...)
+		lines = append(lines, fmt.Sprintf("# seed %d", p.Spec.Seed))
+		for _, warning := range p.Warnings {
+			lines = append(lines, shell.Comment("warning: "+warning)...)
+		}
+		for n, step := range p.Steps {
+			lines = append(lines, "")
+			lines = append(lines, shell.Comment(fmt.Sprintf("%d. %s", n+1, step.Title))...)
+			for _, command := range step.Commands {
+				lines = append(lines, shell.Wrap(command)...)
+			}
+		}
+	}
+	return report.WriteLines(w, shell.Inert(lines))
+}
