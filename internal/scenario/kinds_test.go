@@ -71,7 +71,7 @@ func TestEveryVerbIsInTheTable(t *testing.T) {
 }
 
 func TestEveryStepIsDocumented(t *testing.T) {
-	manual := readFile(t, "../../docs/scenarios.md") + readFile(t, "../../docs/hunt-steps.md")
+	manual := readFile(t, "../../docs/scenarios.md")
 	for _, k := range kinds {
 		if k.verb != Inject && !strings.Contains(manual, "`"+string(k.verb)+": ") && !strings.Contains(manual, "`"+string(k.verb)+"`") {
 			t.Errorf("docs/scenarios.md lacks the step %s", k.verb)
