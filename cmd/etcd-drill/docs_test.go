@@ -52,9 +52,9 @@ func TestLinksInDocs(t *testing.T) {
 // Installed binaries, units and manifests keep pointing to these addresses. If you move one of the pages, leave a pointer in its place.
 func TestReleasedAddresses(t *testing.T) {
 	const released = `application.md authors.md backup.md backup-scripts.md bench.md bug-hunt.md builtin-suite.md check.md ci.md
-		cluster-down.md copy-keys.md go.md install.md kubernetes.md kubernetes-runtime.md#alerts nightly.md observe.md protocol.md
-		rehearse.md report.md runbook.md scenarios.md#steps unchanged-runbook.md upgrade.md upgrade-recovery.md
-		developers/scenarios.md developers/track-record.md
+		cluster-down.md#2-replace-one-member copy-keys.md go.md install.md kubernetes.md kubernetes-runtime.md#alerts nightly.md
+		observe.md protocol.md rehearse.md report.md restore.md restore-reference.md#the-plan runbook.md scenarios.md#steps
+		unchanged-runbook.md upgrade.md upgrade-recovery.md developers/scenarios.md developers/track-record.md
 		etcd-bugs/auth-store-panic.md etcd-bugs/orphan-snapshot.md etcd-bugs/paused-leader.md etcd-bugs/removed-compacting.md
 		etcd-bugs/single-voter.md etcd-bugs/stale-snapshot.md etcd-bugs/stalled-leader.md`
 	found := pages(t)
