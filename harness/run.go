@@ -16,7 +16,7 @@ import (
 	"sync"
 	"time"
 
-	"golang.org/x/sys/unix"
+	"github.com/etcd-drill/etcd-drill/internal/sys/filelock"
 )
 
 // Run represents one run of a drill: its ID, its work directory and a record of the external resources that it creates.
@@ -124,7 +124,7 @@ func newRecord(stateDir string, head recordHead) (*os.File, error) {
 	if err != nil {
 		return nil, fmt.Errorf("write run record: %w", err)
 	}
-	err = errors.Join(unix.Flock(int(record.Fd()), unix.LOCK_EX|unix.LOCK_NB), json.NewEncoder(record).Encode(head))
+	err = errors.Join(filelock.Try(record), json.NewEncoder(record).Encode(head))
 	if err == nil {
 		err = os.Rename(hidden, final)
 	}
@@ -208,7 +208,7 @@ func DeadRuns(stateDir string) ([]*DeadRun, error) {
 			continue
 		}
 		run, err := openDead(filepath.Join(stateDir, entry.Name()))
-		if errors.Is(err, unix.EWOULDBLOCK) || errors.Is(err, fs.ErrNotExist) {
+		if errors.Is(err, filelock.ErrHeld) || errors.Is(err, fs.ErrNotExist) {
 			continue // still running, or being cleaned up by another process
 		}
 		if err != nil {
@@ -259,13 +259,13 @@ func HasRecord(stateDir, id string) bool {
 	return err == nil
 }
 
-// openDead locks and reads a run record. It fails with unix.EWOULDBLOCK if the record is already locked.
+// openDead locks and reads a run record. It fails with filelock.ErrHeld if the record is already locked.
 func openDead(path string) (*DeadRun, error) {
 	record, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
 		return nil, err
 	}
-	if err := unix.Flock(int(record.Fd()), unix.LOCK_EX|unix.LOCK_NB); err != nil {
+	if err := filelock.Try(record); err != nil {
 		return nil, errors.Join(err, record.Close())
 	}
 	if _, err := os.Stat(path); err != nil { // removed between open and lock

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"golang.org/x/sys/unix"
+	"github.com/etcd-drill/etcd-drill/internal/sys/filelock"
 )
 
 // workMarker is the file that marks the work directory of an unfinished run. It contains the run ID and is locked by the run. A directory
@@ -30,7 +30,7 @@ func makeWorkDir(dir, id string) (*os.File, error) {
 	if _, err := marker.WriteString(id); err != nil {
 		return nil, errors.Join(fmt.Errorf("mark work directory: %w", err), marker.Close())
 	}
-	_ = unix.Flock(int(marker.Fd()), unix.LOCK_EX) // on a file system without locks, IsAlive assumes that the run is active
+	filelock.Mark(marker)
 	return marker, nil
 }
 
@@ -53,18 +53,9 @@ func TraceOf(workDir string) Trace {
 }
 
 // IsAlive reports whether the run is still active, as far as can be determined on this machine. If the work directory is unreadable, for
-// example because it belongs to another user, the run is assumed to be active.
+// example because it belongs to another user, or if its file system has no locks, the run is assumed to be active.
 func (t Trace) IsAlive() bool {
-	if t.WorkDir == "" {
-		return false
-	}
-	marker, err := os.Open(filepath.Join(t.WorkDir, workMarker))
-	if err != nil {
-		return !errors.Is(err, fs.ErrNotExist)
-	}
-	defer marker.Close() //nolint:errcheck // read-only
-	// An active run holds an exclusive lock on its marker, which makes this attempt fail.
-	return unix.Flock(int(marker.Fd()), unix.LOCK_SH|unix.LOCK_NB) != nil
+	return t.WorkDir != "" && filelock.StateOf(filepath.Join(t.WorkDir, workMarker)) != filelock.Free
 }
 
 // RemoveWork removes the run's work directory. It does nothing if the directory or its marker file does not exist, and fails if the marker

@@ -7,12 +7,9 @@ import (
 	"os"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+	"github.com/etcd-drill/etcd-drill/internal/sys/filelock"
 )
-
-var errHeld = errors.New("the lock is held by another run")
 
 // Lock acquires an exclusive lock on the file at path, creating it if necessary, and returns a function that releases the lock. The lock
 // excludes both other processes and other goroutines, and is released if the process dies. The file is never removed, because that would
@@ -23,16 +20,11 @@ func Lock(ctx context.Context, path string, progress func(string)) (unlock func(
 		return nil, fmt.Errorf("open lock: %w", err)
 	}
 	tryLock := func(context.Context) error {
-		err := unix.Flock(int(file.Fd()), unix.LOCK_EX|unix.LOCK_NB)
-		switch {
-		case errors.Is(err, unix.EWOULDBLOCK):
-			return errHeld
-		case errors.Is(err, unix.EINTR):
-			return err
-		case err != nil:
+		err := filelock.Try(file)
+		if err != nil && !errors.Is(err, filelock.ErrHeld) {
 			return await.Permanent(err)
 		}
-		return nil
+		return err
 	}
 	if tryLock(ctx) == nil {
 		return file.Close, nil

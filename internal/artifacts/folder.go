@@ -9,10 +9,9 @@ import (
 	"path/filepath"
 	"strings"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/internal/ledger/ledgerfile"
+	"github.com/etcd-drill/etcd-drill/internal/sys/filelock"
 )
 
 // Folder is the path of a run directory. Directories in it have mode 0700, and files 0600.
@@ -44,7 +43,7 @@ func Make(path string, notify func(Event)) (Folder, *Events, error) {
 	if err != nil {
 		return folder, nil, err
 	}
-	_ = unix.Flock(int(log.Fd()), unix.LOCK_EX) // tells Prune that the run is active; some file systems have no locks
+	filelock.Mark(log) // tells Prune that the run is active
 	return folder, &Events{Out: log, Notify: notify}, nil
 }
 

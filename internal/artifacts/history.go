@@ -11,6 +11,7 @@ import (
 	"slices"
 
 	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/sys/filelock"
 )
 
 // History reads the results of all runs under a directory. Subdirectories without a readable result are skipped.
@@ -25,7 +26,7 @@ func History(dir string) (report.History, error) {
 			return err
 		}
 		f := Folder(path)
-		if isLocked(f.jobMarker()) { // the job has no result yet
+		if filelock.StateOf(f.jobMarker()) == filelock.Held { // the job has no result yet
 			return fs.SkipDir
 		}
 		var summary report.RunSummary

@@ -8,9 +8,8 @@ import (
 	"path/filepath"
 	"slices"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/sys/filelock"
 )
 
 // jobMarker returns the path of the file that exists until a backup job has finished. The job holds a lock on it.
@@ -32,7 +31,7 @@ func StartJob(path, runID string, ifKilled report.Report) (*Job, error) {
 	if err != nil {
 		return nil, err
 	}
-	_ = unix.Flock(int(marker.Fd()), unix.LOCK_EX) // some file systems have no locks
+	filelock.Mark(marker)
 	return &Job{folder: Folder(path), marker: marker}, nil
 }
 
@@ -82,7 +81,7 @@ func TrimJobs(dir, backupDir string, limits JobLimits) error {
 		f := Folder(filepath.Join(dir, entry.Name()))
 		r, err := f.readReport()
 		isJob := err == nil && entry.IsDir() && r.Job != nil && r.Job.Directory == backupDir
-		if isJob && r.RunID == entry.Name() && !isLocked(f.jobMarker()) { // a run that the user has renamed is kept
+		if isJob && r.RunID == entry.Name() && filelock.StateOf(f.jobMarker()) == filelock.Free { // a run that the user has renamed is kept
 			runs = append(runs, r.Past())
 		}
 	}

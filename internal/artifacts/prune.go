@@ -10,10 +10,9 @@ import (
 	"strings"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/sys/filelock"
 )
 
 // Pruned counts the run directories and bytes that Prune removed, or would remove.
@@ -23,7 +22,7 @@ type Pruned struct {
 }
 
 // Prune removes the evidence of the runs in dir that finished before the given time, and keeps their results for History. It skips
-// directories that were renamed or not written by a run. A dry run removes nothing.
+// directories that were renamed, were not written by a run, or may be in use. A dry run removes nothing.
 func Prune(dir string, before time.Time, dryRun bool) (pruned Pruned, err error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -107,21 +106,11 @@ func (f Folder) belongsTo(runID string) bool {
 // finishedBefore reports whether the run has exited and logged its last event before the given time.
 func (f Folder) finishedBefore(at time.Time) bool {
 	// An observation has no work directory, so only the lock on its event log shows that it is still running.
-	if isLocked(f.Events()) || isLocked(f.jobMarker()) {
+	if filelock.StateOf(f.Events()) != filelock.Free || filelock.StateOf(f.jobMarker()) != filelock.Free {
 		return false
 	}
 	info, err := os.Stat(f.Events())
 	return err == nil && info.ModTime().Before(at) && !harness.Trace{WorkDir: f.Work()}.IsAlive()
-}
-
-// isLocked reports whether a process holds an exclusive lock on the file.
-func isLocked(path string) bool {
-	file, err := os.Open(path)
-	if err != nil {
-		return false
-	}
-	defer file.Close() //nolint:errcheck // the file is only read
-	return errors.Is(unix.Flock(int(file.Fd()), unix.LOCK_SH|unix.LOCK_NB), unix.EWOULDBLOCK)
 }
 
 // isOldComparison reports whether the directory holds the evidence of the comparison with the given ID, and the comparison finished before

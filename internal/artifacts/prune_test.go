@@ -57,6 +57,22 @@ func TestPruneSkipsARunUntilItClosesItsEventLog(t *testing.T) {
 	}
 }
 
+func TestPruneSkipsARunWhoseLockCannotBeTested(t *testing.T) {
+	dir := t.TempDir()
+	f, events, err := Make(filepath.Join(dir, "0badcafe"), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	events.Run = "0badcafe"
+	// Not even root can open a link to itself.
+	if err := errors.Join(events.Emit(EventOpened, "run"), events.Close(), os.Symlink(f.jobMarker(), f.jobMarker())); err != nil {
+		t.Fatal(err)
+	}
+	if pruned, err := Prune(dir, time.Now().Add(time.Hour), false); err != nil || pruned.Folders != 0 {
+		t.Errorf("Prune() = %+v, %v, want 0 directories", pruned, err)
+	}
+}
+
 func TestPruneRemovesTheEvidenceOfAComparison(t *testing.T) {
 	dir := t.TempDir()
 	f := Folder(filepath.Join(dir, "0badcafe"))

@@ -6,8 +6,7 @@ import (
 	"io/fs"
 	"os"
 
-	"golang.org/x/sys/unix"
-
+	"github.com/etcd-drill/etcd-drill/internal/sys/filelock"
 	"github.com/etcd-drill/etcd-drill/internal/sys/glob"
 )
 
@@ -22,14 +21,14 @@ func Clean(dir string, dryRun bool) (removed []string, err error) {
 	if len(partials) == 0 {
 		return nil, nil
 	}
-	parent, err := lockDir(dir, unix.LOCK_EX)
+	parent, err := lockDir(dir, filelock.Wait)
 	if err != nil {
 		return nil, err
 	}
 	defer parent.Close() //nolint:errcheck // read-only
 	for _, partial := range partials {
-		lock, err := lockDir(partial, unix.LOCK_EX|unix.LOCK_NB)
-		if errors.Is(err, unix.EWOULDBLOCK) || errors.Is(err, fs.ErrNotExist) {
+		lock, err := lockDir(partial, filelock.Try)
+		if errors.Is(err, filelock.ErrHeld) || errors.Is(err, fs.ErrNotExist) {
 			continue // in use, or finished in the meantime
 		}
 		if err != nil {
@@ -48,7 +47,7 @@ func Clean(dir string, dryRun bool) (removed []string, err error) {
 
 // newPartial creates a directory for a partial snapshot. Clean keeps the directory until the result is closed.
 func newPartial(dir string) (*os.File, error) {
-	parent, err := lockDir(dir, unix.LOCK_EX)
+	parent, err := lockDir(dir, filelock.Wait)
 	if err != nil {
 		return nil, err
 	}
@@ -57,16 +56,16 @@ func newPartial(dir string) (*os.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	return lockDir(partial, unix.LOCK_EX)
+	return lockDir(partial, filelock.Wait)
 }
 
-// lockDir opens a directory and locks it with the given flock operation.
-func lockDir(dir string, how int) (*os.File, error) {
+// lockDir opens a directory and locks it with the given function.
+func lockDir(dir string, lock func(*os.File) error) (*os.File, error) {
 	file, err := os.Open(dir)
 	if err != nil {
 		return nil, err
 	}
-	if err := unix.Flock(int(file.Fd()), how); err != nil {
+	if err := lock(file); err != nil {
 		return nil, errors.Join(fmt.Errorf("lock %s: %w", dir, err), file.Close())
 	}
 	return file, nil
