@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/etcd-drill/etcd-drill/internal/sys/filelock"
 	"github.com/etcd-drill/etcd-drill/internal/sys/glob"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
@@ -49,27 +50,49 @@ func newScratch(parent, stateDir string) (dir string, remove func() error, err e
 func Clean(dryRun bool, parents ...string) (removed []string, err error) {
 	for _, parent := range parents {
 		for _, entry := range glob.In(parent, scratchPrefix+"*") {
-			dir, _ := filepath.Abs(entry) // without a working directory, nothing is found
-			if target, linkErr := os.Readlink(entry); linkErr == nil && filepath.Base(target) == filepath.Base(entry) {
-				dir = target
-			}
-			// A replay creates its link, then its directory, and fills that only after it has locked it.
-			info, statErr := os.Lstat(entry)
-			content, readErr := os.ReadDir(dir)
-			if statErr != nil || len(content) == 0 && time.Since(info.ModTime()) < time.Minute {
+			left, ok := claimLeftover(entry)
+			if !ok {
 				continue
 			}
-			lock, lockErr := lockDir(dir)
-			if lockErr == nil && !slices.Contains(removed, dir) {
-				removed = append(removed, dir)
+			if left.lock != nil && !slices.Contains(removed, left.dir) {
+				removed = append(removed, left.dir)
 			}
-			if isLeftover := lockErr == nil || errors.Is(readErr, fs.ErrNotExist); isLeftover && !dryRun {
-				err = errors.Join(err, os.RemoveAll(dir), os.RemoveAll(entry))
+			if !dryRun {
+				err = errors.Join(err, os.RemoveAll(left.dir), os.RemoveAll(entry))
 			}
-			_ = lock.Close() // read-only, and nil if there is no lock
+			_ = left.lock.Close() // read-only, and may be nil
 		}
 	}
 	return removed, err
+}
+
+// leftover is the temporary directory of a killed replay.
+type leftover struct {
+	dir  string
+	lock *os.File // nil if the directory no longer exists, so that only its link is left
+}
+
+// claimLeftover decides whether entry is the directory of a killed replay, or a link to one. If so, it locks the directory.
+func claimLeftover(entry string) (_ leftover, ok bool) {
+	dir, _ := filepath.Abs(entry) // without a working directory, nothing is found
+	if target, err := os.Readlink(entry); err == nil && filepath.Base(target) == filepath.Base(entry) {
+		dir = target
+	}
+	info, err := os.Lstat(entry)
+	if err != nil {
+		return leftover{}, false
+	}
+	content, err := os.ReadDir(dir)
+	isGone := errors.Is(err, fs.ErrNotExist)
+	// A replay creates its link, then its directory, and fills that only after it has locked it.
+	if mayBeStarting := len(content) == 0 && time.Since(info.ModTime()) < time.Minute; mayBeStarting {
+		return leftover{}, false
+	}
+	if isGone {
+		return leftover{dir: dir}, true
+	}
+	lock, err := lockDir(dir)
+	return leftover{dir: dir, lock: lock}, err == nil
 }
 
 func lockDir(dir string) (*os.File, error) {
@@ -77,7 +100,7 @@ func lockDir(dir string) (*os.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := unix.Flock(int(file.Fd()), unix.LOCK_EX|unix.LOCK_NB); err != nil {
+	if err := filelock.Try(file); err != nil {
 		return nil, errors.Join(err, file.Close())
 	}
 	return file, nil
