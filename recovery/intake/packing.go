@@ -8,7 +8,6 @@ import (
 	"compress/lzw"
 	"compress/zlib"
 	"encoding/base64"
-	"encoding/binary"
 	"errors"
 	"io"
 	"net/http/httputil"
@@ -17,7 +16,7 @@ import (
 	"github.com/mikelolasagasti/xz"
 	"github.com/pierrec/lz4/v4"
 
-	"github.com/etcd-drill/etcd-drill/recovery/internal/blob"
+	"github.com/etcd-drill/etcd-drill/internal/etcdfile/boltpage"
 )
 
 const (
@@ -136,8 +135,7 @@ func isDatabase(head []byte) bool {
 
 // hasBoltMagic reports whether the page at the given byte offset has bbolt's magic number.
 func hasBoltMagic(head []byte, pageOffset int) bool {
-	at := pageOffset + blob.BoltHeaderBytes
-	return len(head) >= at+4 && binary.LittleEndian.Uint32(head[at:]) == blob.BoltMagic
+	return boltpage.ParseMeta(head, pageOffset).HasMagic
 }
 
 // decodedStream is a stream with its compression and encoding layers removed.

@@ -1,5 +1,5 @@
-// Package boltpage locates the pages that hold the keys in an etcd database, so that faults and tests can corrupt them. bbolt has no API
-// that exposes the contents of its pages.
+// Package boltpage decodes the meta pages of an etcd database. It also locates the pages that hold the keys, so that faults and tests can
+// corrupt them. bbolt has no API that exposes the contents of its pages.
 package boltpage
 
 import (
@@ -7,7 +7,7 @@ import (
 	"errors"
 )
 
-// The parts of the bbolt file format that this package needs (go.etcd.io/bbolt/internal/common: page.go, meta.go, bucket.go).
+// The parts of the bbolt file format that this package needs (go.etcd.io/bbolt/internal/common: page.go, bucket.go).
 const (
 	// HeaderBytes is the size of a page header.
 	HeaderBytes = 16
@@ -24,12 +24,6 @@ const (
 	// Page types, stored at flagsOffset.
 	branchFlag = 1
 	leafFlag   = 2
-
-	// Offsets in a meta page, and its size.
-	metaPageSizeOffset = HeaderBytes + 8
-	metaRootOffset     = HeaderBytes + 16
-	metaTxidOffset     = HeaderBytes + 48
-	metaBytes          = HeaderBytes + 64
 
 	// branchChildOffset is the offset of the child's page ID in a branch element.
 	branchChildOffset = 8
@@ -117,19 +111,15 @@ type file struct {
 
 // open returns the file and the ID of the root bucket's page, according to the newer of the two meta pages.
 func open(data []byte) (f file, root uint64, err error) {
-	if len(data) < metaBytes {
-		return f, 0, ErrTooSmall
-	}
-	f = file{data: data, pageSize: uint64(binary.LittleEndian.Uint32(data[metaPageSizeOffset:]))}
+	meta := ParseMeta(data, 0)
+	f = file{data: data, pageSize: uint64(meta.PageSize)}
 	if f.pageSize < minPageBytes || f.pageSize > maxPageBytes || uint64(len(data)) < 2*f.pageSize {
 		return f, 0, ErrTooSmall
 	}
-	meta := data
-	txid := func(meta []byte) uint64 { return binary.LittleEndian.Uint64(meta[metaTxidOffset:]) }
-	if second := data[f.pageSize:]; txid(second) > txid(meta) {
+	if second := ParseMeta(data, int(f.pageSize)); second.Transaction > meta.Transaction {
 		meta = second
 	}
-	return f, binary.LittleEndian.Uint64(meta[metaRootOffset:]), nil
+	return f, meta.Root, nil
 }
 
 func (f file) page(id uint64) (Page, error) {

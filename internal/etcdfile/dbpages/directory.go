@@ -6,6 +6,7 @@ import (
 	"iter"
 	"math"
 
+	"github.com/etcd-drill/etcd-drill/internal/etcdfile/boltpage"
 	"github.com/etcd-drill/etcd-drill/internal/sys/protofield"
 )
 
@@ -47,14 +48,14 @@ func (f *File) Directories() (all []*Directory) {
 // Current returns the directory that bbolt would use. It returns nil if both meta pages are corrupt, or if the newer one refers to a page
 // that is not an intact directory of etcd.
 func (f *File) Current() *Directory {
-	newest, ok := metaAt(f.data, 0)
-	if second, isValid := metaAt(f.data, f.PageSize); isValid && (!ok || second.transaction > newest.transaction) {
-		newest, ok = second, true
+	newest := boltpage.ParseMeta(f.data, 0)
+	if second := boltpage.ParseMeta(f.data, f.PageSize); second.IsIntact && (!newest.IsIntact || second.Transaction > newest.Transaction) {
+		newest = second
 	}
-	if !ok {
+	if !newest.IsIntact {
 		return nil
 	}
-	return f.directory(f.find(newest.root))
+	return f.directory(f.find(PageID(newest.Root)))
 }
 
 func (f *File) directory(p *page) *Directory {

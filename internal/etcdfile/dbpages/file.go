@@ -9,25 +9,17 @@ package dbpages
 
 import (
 	"cmp"
-	"encoding/binary"
 	"errors"
 	"fmt"
-	"hash/fnv"
 	"os"
 	"runtime/debug"
 	"slices"
 	"syscall"
+
+	"github.com/etcd-drill/etcd-drill/internal/etcdfile/boltpage"
 )
 
-// The layout of a meta page after the page header (go.etcd.io/bbolt/internal/common/meta.go).
 const (
-	metaMagic          = 0xED0CDAED
-	metaPageSizeOffset = 8
-	metaRootOffset     = 16
-	metaTxOffset       = 48
-	metaChecksumOffset = 56
-	metaBytes          = 64
-
 	firstDataPage = 2
 	minPageBytes  = 1 << 9
 	maxPageBytes  = 1 << 20
@@ -138,33 +130,9 @@ func (f *File) find(id PageID) *page {
 	return &f.pages[i]
 }
 
-type meta struct {
-	pageSize    int
-	root        PageID
-	transaction uint64
-}
-
-// metaAt returns the meta page at an offset, if its checksum is valid.
-func metaAt(data []byte, offset int) (_ meta, ok bool) {
-	if len(data) < offset+headerBytes+metaBytes {
-		return meta{}, false
-	}
-	content := data[offset+headerBytes:]
-	sum := fnv.New64a()
-	sum.Write(content[:metaChecksumOffset])
-	m := meta{
-		pageSize:    int(binary.LittleEndian.Uint32(content[metaPageSizeOffset:])),
-		root:        PageID(binary.LittleEndian.Uint64(content[metaRootOffset:])),
-		transaction: binary.LittleEndian.Uint64(content[metaTxOffset:]),
-	}
-	return m, binary.LittleEndian.Uint32(content) == metaMagic && sum.Sum64() == binary.LittleEndian.Uint64(content[metaChecksumOffset:])
-}
-
 // HasLostMeta reports whether one of the two meta pages is invalid. bbolt silently uses the other one.
 func (f *File) HasLostMeta() bool {
-	_, hasFirst := metaAt(f.data, 0)
-	_, hasSecond := metaAt(f.data, f.PageSize)
-	return !hasFirst || !hasSecond
+	return !boltpage.ParseMeta(f.data, 0).IsIntact || !boltpage.ParseMeta(f.data, f.PageSize).IsIntact
 }
 
 // pageSizeOf returns the size in a meta page or, if both are lost, the size with which most pages start with their own ID. It returns 0 if
@@ -172,7 +140,7 @@ func (f *File) HasLostMeta() bool {
 func pageSizeOf(data []byte) (best int) {
 	for size := minPageBytes; size <= maxPageBytes; size *= 2 {
 		for _, offset := range []int{0, size} {
-			if m, ok := metaAt(data, offset); ok && m.pageSize == size {
+			if m := boltpage.ParseMeta(data, offset); m.IsIntact && int(m.PageSize) == size {
 				return size
 			}
 		}

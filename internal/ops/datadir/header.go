@@ -1,10 +1,10 @@
 package datadir
 
 import (
-	"encoding/binary"
 	"io"
 	"os"
 
+	"github.com/etcd-drill/etcd-drill/internal/etcdfile/boltpage"
 	"github.com/etcd-drill/etcd-drill/internal/etcdfile/wal"
 )
 
@@ -25,15 +25,9 @@ func readHeader(path string, size int) []byte {
 // IsTiny reports whether a file is a bbolt database that has never needed more than a few pages. This distinguishes a database whose
 // buckets have not been created yet from a damaged one. The file's size does not, because bbolt allocates space in advance.
 func IsTiny(db string) bool {
-	const (
-		magic       = 0xED0CDAED
-		magicOffset = 16 // in the first meta page
-		pagesOffset = 56 // of the meta page's high-water mark, which is the number of pages that have ever been used
-		maxPages    = 8
-	)
-	header := readHeader(db, pagesOffset+8)
-	return header != nil && binary.NativeEndian.Uint32(header[magicOffset:]) == magic &&
-		binary.NativeEndian.Uint64(header[pagesOffset:]) <= maxPages
+	const maxPages = 8
+	meta := boltpage.ParseMeta(readHeader(db, boltpage.HighWaterEnd), 0)
+	return meta.HasMagic && meta.HighWater <= maxPages
 }
 
 // WALOwner returns the IDs of the member that wrote the WAL and of its cluster, or zeros if they cannot be read. It takes no lock.

@@ -2,34 +2,27 @@ package blob
 
 import (
 	"crypto/sha256"
-	"encoding/binary"
 	"errors"
 	"fmt"
-	"hash/fnv"
 	"io"
 	"math"
 	"os"
 
+	"github.com/etcd-drill/etcd-drill/internal/etcdfile/boltpage"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// boltMeta contains the relevant fields of a bbolt meta page (internal/common/meta.go in go.etcd.io/bbolt).
+// boltMeta contains the relevant fields of a meta page that bbolt accepts.
 type boltMeta struct {
 	pageSize  int64
 	highWater int64 // ID of the first page beyond the database
 	txid      uint64
 }
 
-// A meta page consists of a page header, the fields, and an FNV-1a checksum of the fields. bbolt writes the fields in host byte order,
-// which is little-endian on the hosts that etcd supports.
 const (
-	BoltHeaderBytes    = 16
-	BoltMagic          = 0xED0CDAED
-	boltVersion        = 2
-	boltChecksumOffset = BoltHeaderBytes + 56
-	boltMetaBytes      = boltChecksumOffset + 8
+	boltVersion = 2
 	// bbolt searches for the second meta page at offsets from 1 KiB to 16 MiB (db.go, getPageSizeFromSecondMeta).
-	BoltMinPage = 1 << 10
+	boltMinPage = 1 << 10
 	boltMaxPage = 1 << 24
 )
 
@@ -37,31 +30,21 @@ const (
 var errNoMeta = errors.New("no valid meta page")
 
 func readMetaAt(file io.ReaderAt, offset int64) (boltMeta, error) {
-	var page [boltMetaBytes]byte
+	var page [boltpage.MetaBytes]byte
 	if _, err := file.ReadAt(page[:], offset); err != nil {
 		if errors.Is(err, io.EOF) {
 			return boltMeta{}, errNoMeta
 		}
 		return boltMeta{}, err
 	}
-	sum := fnv.New64a()
-	sum.Write(page[BoltHeaderBytes:boltChecksumOffset])
-	// The fields and their offsets are: magic 0, version 4, page size 8, high-water mark 40 and transaction ID 48.
-	field := page[BoltHeaderBytes:]
-	if binary.LittleEndian.Uint32(field) != BoltMagic || binary.LittleEndian.Uint32(field[4:]) != boltVersion ||
-		binary.LittleEndian.Uint64(page[boltChecksumOffset:]) != sum.Sum64() {
+	meta := boltpage.ParseMeta(page[:], 0)
+	if !meta.IsIntact || meta.Version != boltVersion {
 		return boltMeta{}, errNoMeta
 	}
-	meta := boltMeta{
-		pageSize: int64(binary.LittleEndian.Uint32(field[8:])),
-		txid:     binary.LittleEndian.Uint64(field[48:]),
-	}
-	highWater := binary.LittleEndian.Uint64(field[40:])
-	if meta.pageSize < BoltMinPage || meta.pageSize > boltMaxPage || highWater > math.MaxInt64/boltMaxPage {
+	if meta.PageSize < boltMinPage || meta.PageSize > boltMaxPage || meta.HighWater > math.MaxInt64/boltMaxPage {
 		return boltMeta{}, errNoMeta
 	}
-	meta.highWater = int64(highWater)
-	return meta, nil
+	return boltMeta{pageSize: int64(meta.PageSize), highWater: int64(meta.HighWater), txid: meta.Transaction}, nil
 }
 
 // CheckExtent returns an error if the backup's size is not a multiple of the page size or is smaller than its meta page specifies. It adds
@@ -146,7 +129,7 @@ func readSecondMeta(file io.ReaderAt, size int64, first boltMeta) (boltMeta, err
 	if first.pageSize > 0 {
 		return readMetaAt(file, first.pageSize)
 	}
-	for offset := int64(BoltMinPage); offset <= boltMaxPage && offset < size; offset *= 2 {
+	for offset := int64(boltMinPage); offset <= boltMaxPage && offset < size; offset *= 2 {
 		if meta, err := readMetaAt(file, offset); !errors.Is(err, errNoMeta) {
 			return meta, err
 		}
