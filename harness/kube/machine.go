@@ -127,7 +127,7 @@ func (s *site) cordon(ctx context.Context, machine string) error {
 	if err := s.run.Note("node", machine); err != nil {
 		return err
 	}
-	patch := fmt.Sprintf(`{"metadata":{"labels":{%q:%q}},"spec":{"unschedulable":true}}`, labelRun, s.run.ID())
+	patch := fields{"metadata": fields{"labels": fields{labelRun: s.run.ID()}}, "spec": fields{"unschedulable": true}}
 	return s.runtime.patchNode(ctx, machine, patch)
 }
 
@@ -156,7 +156,7 @@ func (r *Runtime) runNodeCommand(ctx context.Context, machine, action string) er
 }
 
 // patchNode applies a merge patch that cordons or uncordons a Kubernetes node.
-func (r *Runtime) patchNode(ctx context.Context, machine, patch string) error {
+func (r *Runtime) patchNode(ctx context.Context, machine string, patch fields) error {
 	if err := r.patch(ctx, "", "nodes", machine, patch); err != nil {
 		return fmt.Errorf("patch node %s: %w", machine, err)
 	}
@@ -185,7 +185,7 @@ func (r *Runtime) uncordon(ctx context.Context, runID string) error {
 		return fmt.Errorf("list cordoned nodes: %w", err)
 	}
 	for _, machine := range found.Items {
-		patch := fmt.Sprintf(`{"metadata":{"labels":{%q:null}},"spec":{"unschedulable":null}}`, labelRun)
+		patch := fields{"metadata": fields{"labels": fields{labelRun: nil}}, "spec": fields{"unschedulable": nil}}
 		if err := r.patchNode(ctx, machine.Metadata.Name, patch); err != nil {
 			return err
 		}

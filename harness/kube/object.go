@@ -104,8 +104,12 @@ func (r *Runtime) create(ctx context.Context, namespace, kind string, object fie
 	return err
 }
 
-func (r *Runtime) patch(ctx context.Context, namespace, kind, name, patch string) error {
-	_, err := r.api.Send(ctx, http.MethodPatch, pathOf(namespace, kind, name), kubeclient.MergePatch, []byte(patch))
+// patch applies a merge patch to an object. A nil value removes its field.
+func (r *Runtime) patch(ctx context.Context, namespace, kind, name string, patch fields) error {
+	text, err := json.Marshal(patch)
+	if err == nil {
+		_, err = r.api.Send(ctx, http.MethodPatch, pathOf(namespace, kind, name), kubeclient.MergePatch, text)
+	}
 	return err
 }
 
