@@ -94,7 +94,6 @@ func (t *runbookTest) verifyUnknownBackup(ctx context.Context, newest recovery.S
 	}
 	evidence := d.outageRestoreEvidence(*rec)
 	evidence.Source = nil
-	evidence.Origin = &verify.Origin{MinRevision: t.minBackupRevision, Auth: d.spec.Auth}
 	read.concurrentTask = func(ctx context.Context, startReads func()) error {
 		startReads()
 		return d.checkFence(ctx, *rec, &evidence, nil)
@@ -108,11 +107,20 @@ func (t *runbookTest) verifyUnknownBackup(ctx context.Context, newest recovery.S
 		rec.runbook.Warnings = append(rec.runbook.Warnings,
 			"your scripts left non-etcd processes running (etcd-drill stops them during cleanup): "+strings.Join(running, ", "))
 	}
-	if err := d.reader().Origin(collecting(ctx, "origin"), newest, &evidence, bumped); err != nil {
+	origin, source, err := d.reader().Origin(collecting(ctx, "origin"), newest, collect.RestoredCluster{
+		Members:     evidence.Restored,
+		FirstWrite:  evidence.Canary.Revision,
+		Bumped:      bumped,
+		MinRevision: t.minBackupRevision,
+		Auth:        d.spec.Auth,
+	})
+	if err != nil {
 		return verify.Verdict{}, fmt.Errorf("find the restored revision: %w", err)
 	}
-	if evidence.Source != nil && evidence.Source.BumpedTo > 0 {
-		rec.Plan.BumpRevision = uint64(evidence.Source.BumpedTo - evidence.Origin.Revision)
+	evidence.Origin = &origin
+	evidence.Source = source
+	if source != nil && source.BumpedTo > 0 {
+		rec.Plan.BumpRevision = uint64(source.BumpedTo - origin.Revision)
 	}
 	return d.judge(evidence, rec.Ledger)
 }

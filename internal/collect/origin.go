@@ -17,18 +17,31 @@ import (
 // errOriginCompacted means that the data that the restored cluster must be compared with may have been removed by a compaction.
 var errOriginCompacted = errors.New("the restored data cannot be verified")
 
-// Origin determines which revision of the old cluster the members in evidence were restored to, and stores the result in evidence.Origin.
-// The caller must have set evidence.Origin; its MinRevision and Auth fields are preserved. The reference argument is a later snapshot of
-// the old cluster, whose history is compared with the data of the first member that was read. The bumped argument indicates that the
-// restore bumped the revision.
+// RestoredCluster describes a cluster that was restored from an unknown backup.
+type RestoredCluster struct {
+	// Members are the members that have been read.
+	Members []verify.Member
+	// FirstWrite is the revision of the first write after the restore.
+	FirstWrite int64
+	// Bumped is set if the restore bumped the revision.
+	Bumped bool
+	// MinRevision and Auth describe the old cluster. See verify.Origin.
+	MinRevision int64
+	Auth        bool
+}
+
+// Origin determines which revision of the old cluster was restored. The reference argument is a later snapshot of the old cluster, whose
+// history is compared with the data of the first member that was read.
 //
 // If the restore kept the revision numbers, the verifier can derive the expected contents of each revision from the ledger. If it bumped or
 // renumbered them, the verifier needs a backup to compare the members with. Origin then stores the old cluster's data at the restored
-// revision as that backup, and describes it in evidence.Source.
-func (r Reader) Origin(ctx context.Context, reference recovery.Source, evidence *verify.Evidence, bumped bool) (err error) {
+// revision as that backup, and describes it in source. Otherwise, source is nil.
+func (r Reader) Origin(
+	ctx context.Context, reference recovery.Source, restored RestoredCluster,
+) (origin verify.Origin, source *verify.Source, err error) {
 	dir, err := os.MkdirTemp(r.TempDir, "origin-")
 	if err != nil {
-		return err
+		return origin, nil, err
 	}
 	spill := &ledgerfile.Spill{Dir: dir}
 	defer func() { err = errors.Join(err, spill.Close(), os.RemoveAll(dir)) }()
@@ -42,17 +55,15 @@ func (r Reader) Origin(ctx context.Context, reference recovery.Source, evidence 
 	allRecords := reference
 	allRecords.Compacted = 0
 	if _, err := offline.Extract(ctx, r.Worker, allRecords, extraction); err != nil {
-		return err
+		return origin, nil, err
 	}
 	oldHistory := extractDir.History(artifacts.BackupName)
 	var oldState ledger.State
 	if err := artifacts.ReadJSON(extraction.State, &oldState); err != nil {
-		return err
+		return origin, nil, err
 	}
 
-	origin := evidence.Origin
-	preset := *origin
-	for _, m := range evidence.Restored {
+	for _, m := range restored.Members {
 		if m.ReadAt == 0 {
 			continue // the member never reached the revision, so it was not read
 		}
@@ -60,28 +71,28 @@ func (r Reader) Origin(ctx context.Context, reference recovery.Source, evidence 
 		if m.Extent == verify.Everything {
 			data.History = r.Dir.History(m.Name)
 		}
-		if *origin, err = verify.FindOrigin(oldHistory, data, spill.File); err != nil {
-			return err
+		if origin, err = verify.FindOrigin(oldHistory, data, spill.File); err != nil {
+			return origin, nil, err
 		}
 		break
 	}
-	origin.MinRevision = preset.MinRevision
-	origin.Auth = preset.Auth
+	origin.MinRevision = restored.MinRevision
+	origin.Auth = restored.Auth
 	origin.OldAuth = &oldState.Auth
-	if !bumped && !origin.Renumbered {
-		return nil
+	if !restored.Bumped && !origin.Renumbered {
+		return origin, nil, nil
 	}
 	// A restored value that the history lacks is either corrupt or was removed by the compaction.
 	if reference.Compacted > 0 && origin.Keys > 0 && (origin.Revision < reference.Compacted || origin.Known < origin.Keys) {
-		return fmt.Errorf("%w: the old cluster was compacted at revision %d, and the data matches no revision from that point on. "+
-			"Either the backup is older than the compaction, or the data is corrupt. Run the test again without compacting the cluster",
-			errOriginCompacted, reference.Compacted)
+		return origin, nil, fmt.Errorf("%w: the old cluster was compacted at revision %d, "+
+			"and the data matches no revision from that point on. Either the backup is older than the compaction, or the data is corrupt. "+
+			"Run the test again without compacting the cluster", errOriginCompacted, reference.Compacted)
 	}
-	evidence.Source = &verify.Source{Kind: string(reference.Kind), RestorePoint: origin.Revision, Compacted: reference.Compacted}
+	source = &verify.Source{Kind: string(reference.Kind), RestorePoint: origin.Revision, Compacted: reference.Compacted}
 	if !origin.Renumbered {
-		evidence.Source.BumpedTo = evidence.Canary.Revision - 1 // the last revision that can come from the restore
+		source.BumpedTo = restored.FirstWrite - 1 // the last revision that can come from the restore
 	}
-	return r.storeAsBackup(oldHistory, reference.Compacted, origin.Revision, spill)
+	return origin, source, r.storeAsBackup(oldHistory, reference.Compacted, origin.Revision, spill)
 }
 
 // storeAsBackup writes the history after compacted and up to revision, and the keyspace at that revision, to the files that normally hold a

@@ -35,17 +35,17 @@ func TestOriginInACompactedCluster(t *testing.T) {
 	reference := saveSnapshot(t, client)
 
 	// Key a was written before the compaction and overwritten after the backup, so only a compacted record has its restored value.
-	r, evidence, err := originOfBumped(t, reference, keysAfter)
+	r, origin, err := originOfBumped(t, reference, keysAfter)
 	check(t, err)
 	var stored []ledger.KeyValue
 	for kv, err := range r.Dir.Keyspace(artifacts.BackupName) {
 		check(t, err)
 		stored = append(stored, kv)
 	}
-	if evidence.Origin.Revision != after || !slices.Equal(stored, keysAfter) {
-		t.Errorf("got revision %d with keys %+v, want revision %d with keys %+v", evidence.Origin.Revision, stored, after, keysAfter)
+	if origin.Revision != after || !slices.Equal(stored, keysAfter) {
+		t.Errorf("got revision %d with keys %+v, want revision %d with keys %+v", origin.Revision, stored, after, keysAfter)
 	}
-	if auth := evidence.Origin.OldAuth; auth == nil || len(auth.Roles) != 1 || auth.Roles[0].Name != "reader" {
+	if auth := origin.OldAuth; auth == nil || len(auth.Roles) != 1 || auth.Roles[0].Name != "reader" {
 		t.Errorf("got the old cluster's users and roles %+v, want the role reader", auth)
 	}
 	if _, _, err := originOfBumped(t, reference, keysBefore); !errors.Is(err, errOriginCompacted) {
@@ -54,7 +54,7 @@ func TestOriginInACompactedCluster(t *testing.T) {
 }
 
 // originOfBumped calls Origin for a member that was restored with a revision bump and has the given keys.
-func originOfBumped(t *testing.T, reference recovery.Source, keys []ledger.KeyValue) (Reader, verify.Evidence, error) {
+func originOfBumped(t *testing.T, reference recovery.Source, keys []ledger.KeyValue) (Reader, verify.Origin, error) {
 	t.Helper()
 	r := Reader{Dir: artifacts.Folder(t.TempDir()), TempDir: t.TempDir(), Worker: testWorker(t), DigestKey: digestKey()}
 	for _, name := range []string{"m1", artifacts.BackupName} {
@@ -69,10 +69,9 @@ func originOfBumped(t *testing.T, reference recovery.Source, keys []ledger.KeyVa
 			}
 		}
 	}, func(ledger.KeyValue) bool { return true }))
-	evidence := verify.Evidence{Origin: &verify.Origin{}, Restored: []verify.Member{{Name: "m1", ReadAt: 1000, Extent: verify.KeysOnly}}}
-	evidence.Canary.Revision = 1001
-	err := r.Origin(t.Context(), reference, &evidence, true)
-	return r, evidence, err
+	members := []verify.Member{{Name: "m1", ReadAt: 1000, Extent: verify.KeysOnly}}
+	origin, _, err := r.Origin(t.Context(), reference, RestoredCluster{Members: members, FirstWrite: 1001, Bumped: true})
+	return r, origin, err
 }
 
 func keysAt(t *testing.T, client *clientv3.Client, revision int64) (keys []ledger.KeyValue) {
