@@ -74,6 +74,7 @@ func (o *Observation) finish(ctx context.Context, test testRun) {
 func (o *Observation) conclude(ctx context.Context, test testRun) (conclusion, error) {
 	err := o.Ready(ctx)
 	state := o.observer.State()
+	wait := recoveryWait{observation: o, stage: watching}
 	switch {
 	case err != nil:
 		return conclusion{}, err
@@ -85,8 +86,8 @@ func (o *Observation) conclude(ctx context.Context, test testRun) (conclusion, e
 		if err := o.observer.Stop(ctx); err != nil {
 			return conclusion{state: state}, err
 		}
+		wait.stage = testEnded
 	}
-	wait := recoveryWait{observation: o, due: test.ended}
 	return wait.run(ctx)
 }
 

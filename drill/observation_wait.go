@@ -26,10 +26,12 @@ const (
 	lastAttemptTimeout = time.Minute
 )
 
-// Results of an attempt to conclude an observation.
+// errPending is the result of an attempt to conclude an observation too early. It never ends the wait.
+var errPending = errors.New("the recovery is still in progress")
+
+// Reasons why a wait ends without evidence.
 var (
-	errPending = errors.New("the recovery is still in progress")
-	errDown    = errors.New("no client can write")
+	errDown = errors.New("no client can write")
 	// errNothingAfter is the result for a cluster that stayed up, if it was expected to be replaced by one at different URLs.
 	errNothingAfter = errors.New("no outage was observed, and no recovered cluster responds at the expected URLs")
 	// errTooSmall is the result for a cluster that lacks members, if none of its members can be read.
@@ -46,15 +48,33 @@ var (
 //  5. The cluster still accepts writes, has done so since step 2, and has the same voting members.
 type recoveryWait struct {
 	observation *Observation
-	// due is set if a verdict is due even without an outage, because the user's test has ended or the context's deadline has passed.
-	due bool
-	// deadlinePassed is set for the last attempt, which cannot wait for anything.
-	deadlinePassed bool
+	stage       waitStage
 
 	stretch stretch   // the state that the cluster was last seen in
 	since   time.Time // when the wait first saw that state; the time limits count from here
 	served  bool      // the cluster has been seen at Observed.After in that state
 }
+
+// waitStage says what a recoveryWait may still wait for.
+//
+//	watching ───► pastDeadline ◄─── testEnded
+type waitStage int
+
+const (
+	watching     waitStage = iota // there is no test, so a verdict is due only after an outage
+	testEnded                     // the user's test has ended, so a verdict is due even without an outage
+	pastDeadline                  // a verdict is due, and nothing can be waited for, because the context's deadline has passed
+)
+
+// recoveryStatus is how far the recovery has come at the start of an attempt.
+type recoveryStatus int
+
+const (
+	tooEarly       recoveryStatus = iota // no verdict is due, or the cluster is not serving yet, or has only just resumed
+	stayedDown                           // a verdict is due, and the cluster has been down for the whole time limit
+	servingInTime                        // the cluster accepts writes, and its members still have time to join
+	servingOverdue                       // the cluster accepts writes, and is judged as it is, because the time limit has expired
+)
 
 // stretch identifies a period in which the cluster was continuously up or down.
 type stretch struct {
@@ -84,8 +104,7 @@ func (w *recoveryWait) run(ctx context.Context) (conclusion, error) {
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastAttemptTimeout)
 	defer cancel()
-	w.due = true
-	w.deadlinePassed = true
+	w.stage = pastDeadline
 	return w.lastAttempt(ctx)
 }
 
@@ -119,49 +138,68 @@ func (w *recoveryWait) lastAttempt(ctx context.Context) (conclusion, error) {
 }
 
 // attempt tries once to conclude the observation. The error is errPending if it is too early.
-func (w *recoveryWait) attempt(ctx context.Context) (result conclusion, err error) {
-	o := w.observation
-	state := o.observer.State()
-	result.state = state
-	if !w.due && len(state.Outages) == 0 && !o.allMembersReplaced(state) {
-		return result, errPending
+func (w *recoveryWait) attempt(ctx context.Context) (conclusion, error) {
+	state := w.observation.observer.State()
+	status := w.advance(state)
+	if status == tooEarly {
+		return conclusion{state: state}, errPending
 	}
-	waited := w.timeIn(state)
-	expired := w.deadlinePassed || waited >= o.config.CompleteWithin
-	switch {
-	case state.Down != nil && w.due && expired:
-		return result, errDown
-	case !state.Serving:
-		if !w.due && !w.served {
-			w.since = time.Time{} // the members' time limit starts with the first write
-		}
-		return result, errPending
+	if status == stayedDown {
+		return conclusion{state: state}, errDown
 	}
-	w.served = true
-	if !w.due && !state.Replaced && waited < settleTime {
-		return result, errPending
-	}
-	return w.inspect(ctx, state, expired)
+	return w.inspect(ctx, state, status)
 }
 
-// inspect carries out the steps of an attempt that concern the members. If expired is set, it accepts an incomplete cluster.
-func (w *recoveryWait) inspect(ctx context.Context, state observe.State, expired bool) (result conclusion, err error) {
+// advance records that the cluster has been seen in a state, and returns how far the recovery has come.
+func (w *recoveryWait) advance(state observe.State) recoveryStatus {
+	if w.stage == watching && len(state.Outages) == 0 && !w.observation.allMembersReplaced(state) {
+		return tooEarly
+	}
+	waited := w.timeIn(state)
+	expired := w.stage == pastDeadline || waited >= w.observation.config.CompleteWithin
+	switch {
+	case state.Down != nil && w.stage != watching && expired:
+		return stayedDown
+	case !state.Serving:
+		if w.stage == watching && !w.served {
+			w.since = time.Time{} // the members' time limit starts with the first write
+		}
+		return tooEarly
+	}
+	w.served = true
+	switch {
+	case w.stage == watching && !state.Replaced && waited < settleTime:
+		return tooEarly
+	case expired:
+		return servingOverdue
+	}
+	return servingInTime
+}
+
+// inspect carries out the steps of an attempt that concern the members. The status is servingInTime or servingOverdue.
+func (w *recoveryWait) inspect(ctx context.Context, state observe.State, status recoveryStatus) (result conclusion, err error) {
 	o := w.observation
 	result.state = state
+	fail := func(err error) error {
+		if status == servingInTime {
+			return errPending
+		}
+		return w.confirm(ctx, state, err)
+	}
 	if result.located, err = o.surveyRecovered(ctx, state); err != nil {
 		if isTooSmall(result.located.Recovery) { // the member list proves this, even though no member can be read
 			result.located.Recovery.Size.Waited = w.describeLimit()
 			err = errTooSmall
 		}
-		return result, w.retryUnless(ctx, expired, state, err)
+		return result, fail(err)
 	}
 	complete := isComplete(result.located.Recovery)
-	if !complete && !expired {
+	if !complete && status == servingInTime {
 		return result, errPending
 	}
 	if complete && !o.hasChanged(ctx, state, result.located) {
-		if w.due {
-			return result, w.retryUnless(ctx, true, state, ErrNoOutage)
+		if w.stage != watching {
+			return result, w.confirm(ctx, state, ErrNoOutage)
 		}
 		o.observer.DismissOutages() // the members were only unreachable from here
 		return result, errPending
@@ -169,13 +207,14 @@ func (w *recoveryWait) inspect(ctx context.Context, state observe.State, expired
 	if !complete {
 		result.located.Recovery.Size.Waited = w.describeLimit()
 	}
-	if err := o.readRecovered(ctx, &result, expired); err != nil {
-		return result, w.retryUnless(ctx, expired, state, err)
+	if err := o.readRecovered(ctx, &result, status == servingOverdue); err != nil {
+		return result, fail(err)
 	}
-	// Some operators create an empty cluster first, and then restore into it.
 	origin := result.evidence.Origin
-	restoreMayFollow := !w.due && !expired && origin.Empty && origin.Known == 0
-	return result, w.retryUnless(ctx, !restoreMayFollow, state, nil)
+	if mayWait := w.stage == watching && status == servingInTime; mayWait && origin.Empty && origin.Known == 0 {
+		return result, errPending // some operators create an empty cluster first, and then restore into it
+	}
+	return result, w.confirm(ctx, state, nil)
 }
 
 // timeIn returns how long the wait has seen the cluster in this state. If the state begins a new stretch, it resets w.since and w.served.
@@ -189,13 +228,9 @@ func (w *recoveryWait) timeIn(state observe.State) time.Duration {
 	return time.Since(w.since)
 }
 
-// retryUnless returns attemptErr, which may be nil, if final is set and the cluster has been up, with the same voting members, since it
-// was in the state before. Otherwise it returns errPending: whatever went wrong may be the start of another outage, and must not be
-// blamed on the data.
-func (w *recoveryWait) retryUnless(ctx context.Context, final bool, before observe.State, attemptErr error) error {
-	if !final {
-		return errPending
-	}
+// confirm returns attemptErr, which may be nil, if the cluster has been up, with the same voting members, since it was in the state before.
+// Otherwise it returns errPending: whatever went wrong may be the start of another outage, and must not be blamed on the data.
+func (w *recoveryWait) confirm(ctx context.Context, before observe.State, attemptErr error) error {
 	after, err := w.observation.observer.Confirm(ctx, confirmTimeout)
 	if err != nil || !after.Continues(before) {
 		return errPending
@@ -205,7 +240,7 @@ func (w *recoveryWait) retryUnless(ctx context.Context, final bool, before obser
 
 // describeLimit describes the time limit that has expired.
 func (w *recoveryWait) describeLimit() string {
-	if w.deadlinePassed {
+	if w.stage == pastDeadline {
 		return "the time limit (--timeout)"
 	}
 	return report.CompactDuration(w.observation.config.CompleteWithin) + " (--complete-within)"
