@@ -30,7 +30,9 @@ func MemberList(ctx context.Context, m *harness.Member, timeout time.Duration) (
 	}
 	defer client.Close() //nolint:errcheck // the client is only used for reads
 	reader := stateReader{client: client}
-	err = pollMemberList(ctx, m, timeout, func(ctx context.Context) error {
+	ctx, cancel := untilExit(ctx, m)
+	defer cancel()
+	err = await.Retry(ctx, listRequest(m.Name(), timeout), func(ctx context.Context) error {
 		// The linearizable read waits until the member has applied all changes. etcd 3.4 has no linearizable member list.
 		if _, err := client.Get(ctx, "\x00"); err != nil {
 			return err
@@ -41,21 +43,39 @@ func MemberList(ctx context.Context, m *harness.Member, timeout time.Duration) (
 }
 
 // SettledMemberList reads a member's list from its peer port, which also works on a learner and without a leader. Such a member may still
-// be applying changes, so SettledMemberList waits until the list is the expected one or has not changed for 20 seconds.
+// be applying changes, so SettledMemberList waits until the list is the expected one or has not changed for at least 20 seconds.
 func SettledMemberList(
 	ctx context.Context, m *harness.Member, expected []ledger.MemberSeat, timeout time.Duration,
 ) (seats []ledger.MemberSeat, err error) {
-	unchanged := 0
-	err = pollMemberList(ctx, m, timeout, func(ctx context.Context) error {
-		current, err := peerMemberList(ctx, m)
+	ctx, cancel := untilExit(ctx, m)
+	defer cancel()
+	return awaitSettled(ctx, m.Name(), expected, timeout, func(ctx context.Context) ([]ledger.MemberSeat, error) {
+		return peerMemberList(ctx, m)
+	})
+}
+
+// awaitSettled repeats read until its result is the expected list, or is final. The timeout is extended while the member responds.
+func awaitSettled(
+	ctx context.Context, member string, expected []ledger.MemberSeat, timeout time.Duration,
+	read func(context.Context) ([]ledger.MemberSeat, error),
+) (seats []ledger.MemberSeat, err error) {
+	var responses uint64
+	request := listRequest(member, timeout)
+	request.Progress = func(context.Context) (uint64, error) { return responses, nil }
+	// However slow the reads are, a member gets no more time than for any other step, which Confirm attempts twice.
+	maxUnchanged := max(2*timeout, settledReads*listInterval)
+	unchanged, changedAt := 0, time.Now()
+	err = await.Retry(ctx, request, func(ctx context.Context) error {
+		current, err := read(ctx)
 		if err != nil {
 			return err
 		}
+		responses++
 		if unchanged++; !sameMembers(seats, current) {
-			unchanged = 0
+			unchanged, changedAt = 0, time.Now()
 		}
 		seats = current
-		if unchanged < settledReads && !sameMembers(expected, seats) {
+		if isFinal := unchanged >= settledReads || time.Since(changedAt) >= maxUnchanged; !isFinal && !sameMembers(expected, seats) {
 			return errors.New("the member list differs from the expected list")
 		}
 		return nil
@@ -63,11 +83,8 @@ func SettledMemberList(
 	return seats, err
 }
 
-// pollMemberList repeats read until it succeeds. It fails early if the member exits.
-func pollMemberList(ctx context.Context, m *harness.Member, timeout time.Duration, read func(context.Context) error) error {
-	ctx, cancel := untilExit(ctx, m)
-	defer cancel()
-	return await.Retry(ctx, await.Request{Name: "the member list of " + m.Name(), Interval: listInterval, Patience: timeout}, read)
+func listRequest(member string, timeout time.Duration) await.Request {
+	return await.Request{Name: "the member list of " + member, Interval: listInterval, Patience: timeout}
 }
 
 // peerMemberList returns the list that the member serves on its peer port, sorted by ID.
