@@ -2,10 +2,11 @@ package load
 
 import (
 	"context"
+	"errors"
 	"net"
 	"strings"
+	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/load/loadtest"
@@ -19,19 +20,30 @@ func TestProbesSurviveAFailedConnectionAttempt(t *testing.T) {
 	check(t, err)
 	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
 	check(t, err)
-	proxy := tcpproxy.Start(listener, strings.TrimPrefix(m.URL(), "http://"))
+	const failures = 5
+	var attempts atomic.Int64
+	proxy := tcpproxy.StartFiltered(listener, strings.TrimPrefix(m.URL(), "http://"), func(ctx context.Context, c net.Conn) tcpproxy.Gate {
+		if attempts.Add(1) > failures {
+			return tcpproxy.PassAll(ctx, c)
+		}
+		return func(context.Context, tcpproxy.Direction) error { return errors.New("rejected") }
+	})
 	defer func() { check(t, proxy.Close()) }()
-	proxy.SetDelay(tcpproxy.Delay{Min: 2 * time.Second, Max: 3 * time.Second}) // longer than a connection attempt
 	client, err := harness.DialContext(ctx, "http://"+listener.Addr().String(), harness.Access{})
 	check(t, err)
 	defer func() { _ = client.Close() }()
-	defer time.AfterFunc(1500*time.Millisecond, func() { proxy.SetDelay(tcpproxy.Delay{}) }).Stop()
 
 	result := l.RunProbes(ctx, []Member{{m.Name(), client}}, Probe{name: "grant", run: func(ctx context.Context, p *prober) error {
+		if got := attempts.Load(); got <= failures {
+			t.Errorf("the probe started after %d connection attempts, want %d failed attempts and a successful one", got, failures)
+		}
 		_, err := p.grant(ctx, 1, 60) // unlike a put, a grant does not wait for the connection
 		return err
 	}})
 	_, err = l.Stop(ctx)
 	check(t, err)
 	check(t, result.Err)
+	if len(result.Completed) != 1 {
+		t.Errorf("got the completed probes %v, want grant", result.Completed)
+	}
 }
