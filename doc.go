@@ -14,9 +14,10 @@
 // # A test of how your application behaves during an outage and a restore
 //
 // Call fixture.Start, and connect your application to the cluster's Endpoints. The package runs the etcd-drill binary, and adds no
-// dependencies to your module. It is a separate module, so require it first, or run "go -C fixture doc" in a clone of the repository.
+// dependencies to your module. It is a separate module.
 //
-//	go doc github.com/etcd-drill/etcd-drill/fixture
+//	go -C fixture doc                                # in a clone of the repository
+//	go doc github.com/etcd-drill/etcd-drill/fixture  # in a module that requires it
 //
 // # A custom fault
 //

@@ -21,7 +21,7 @@ func (r *rehearseCommand) addSettings(flags *pflag.FlagSet) {
 	flags.Var((*etcdSettings)(&r.spec.EtcdFlags), "etcd-flag", "additional etcd flag for every member, such as snapshot-count=100. "+
 		"You can repeat this flag")
 	flags.StringVar(&r.spec.Profile, "profile", "",
-		"run as the built-in suite and a hunt do, with these optional features of etcd: "+strings.Join(profile.Names(), ", "))
+		"turn on misbehaving clients and a set of etcd's optional features: "+strings.Join(profile.Names(), ", "))
 	markAdvanced(flags, "history", "survivors", "etcd-flag", "profile")
 }
 
