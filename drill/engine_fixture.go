@@ -83,7 +83,8 @@ func (f *fixture) Member(name string) (*harness.Member, error) {
 	return member, nil
 }
 
-// awaitFence waits for the fencing check of the last restore, if it is still running. The next step or the end of the test reports a failure.
+// awaitFence waits for the fencing check of the last restore, if it is still running. The next step or the end of the test reports
+// its failure.
 func (f *fixture) awaitFence() {
 	if h := f.steps.engine.history; h != nil {
 		_ = h.finishVerification() // closeHistory gets the same error

@@ -3,7 +3,7 @@ package harness
 import "github.com/etcd-drill/etcd-drill/internal/sys/presence"
 
 // presenceHolder lets an application's relay follow a member, whoever starts or signals it. The alias keeps the embedded field unexported.
-type presenceHolder = presence.Holder
+type presenceHolder = presence.Holder //nolint:unused // see Member
 
 // updatePresence changes the record of the process with the given start number, unless the member has been restarted since.
 func (m *Member) updatePresence(start int, change func(*presence.Process)) {

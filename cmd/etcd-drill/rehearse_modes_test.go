@@ -183,7 +183,7 @@ func TestADryRunHasTheUsageErrorsOfTheRealRun(t *testing.T) {
 		"--storage-class x":                              "require --runtime kube",
 		"--storage-class x --recovery all":               "require --runtime kube",
 		"--storage-class x --scenario a.yaml":            "require --runtime kube",
-		"--runtime proces --etcd 3.6":                    "invalid runtime selection",
+		"--runtime podmann --etcd 3.6":                   "invalid runtime selection",
 		"--lose leader --load idle --rto 5s":             "there is no time to measure",
 		"--metrics a.yaml":                               "Specify a separate file",
 		"--metrics-name x":                               "Add --metrics FILE",
