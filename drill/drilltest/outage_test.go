@@ -137,9 +137,10 @@ func TestOldMemberThatJoinsFailsTest(t *testing.T) {
 			etcd.Do("backup: b")
 			etcd.Do("kill: all")
 			etcd.Do("restore: b")
-			value(client.Put(t.Context(), "after", ""))
+			restored := value(client.Put(t.Context(), "after", "")).Header.ClusterId
 			openGate()
-			const want = "instead of its old cluster ID"
+			// The failure quotes one finding. Which one depends on whether the member finds the leader during the check, but both name the ID.
+			want := fmt.Sprintf("with cluster ID %x", restored)
 			if isLastStep {
 				requireFailure(t, want, end)
 				return
