@@ -67,8 +67,8 @@ func (c *plainClient) secure(conn net.Conn) net.Conn {
 	return tls.Client(conn, config)
 }
 
-// requestAnew sends a request on a new connection.
-func (c *plainClient) requestAnew(want outcome) outcome {
+// requestFresh sends a request on a new connection.
+func (c *plainClient) requestFresh(want outcome) outcome {
 	dialer := net.Dialer{Deadline: responds.deadline()}
 	if want == unreachable {
 		dialer.Deadline = want.deadline()
@@ -113,37 +113,37 @@ type relayCase struct {
 	fault       string // for Spec.Fault
 	members     int    // 1 by default
 	tls         bool
-	anew, open  outcome // on a new connection, and on one from before the steps
+	fresh, open outcome // on a new connection, and on one from before the steps
 	recovery    string  // the step after which m1 must respond again
 	inEveryTier bool
 }
 
 func relayCases(inContainers bool) []relayCase {
 	cases := []relayCase{
-		{name: "kill", anew: refused, open: closed, recovery: "heal: all", tls: true, inEveryTier: true},
-		{name: "pause", anew: silent, open: silent, recovery: "heal: all", inEveryTier: true},
-		{name: "isolate", fault: "isolate", anew: unreachable, open: silent, recovery: "heal: all", inEveryTier: true},
-		{name: "wipe", steps: []string{"backup: b", "wipe: m1"}, anew: refused, open: closed, recovery: "restore: b", inEveryTier: true},
-		{name: "stop", anew: refused, open: closed, recovery: "heal: all"},
-		{name: "crash-loop", anew: refused, open: closed, recovery: "heal: all"},
-		{name: "damage-log", members: 3, anew: refused, open: closed},
-		{name: "restart", anew: responds, open: closed},
-		{name: "remove", members: 3, anew: refused, open: closed},
-		{name: "replace", members: 3, anew: responds, open: closed},
-		{name: "partition", fault: "partition", members: 3, anew: responds, open: responds},
-		{name: "slow-network", fault: "slow-network", members: 3, anew: responds, open: responds},
-		{name: "expire-cert", fault: "expire-cert", members: 3, tls: true, anew: closed, open: closed, recovery: "heal: all"},
-		{name: "paused and killed", steps: []string{"pause: m1", "kill: m1"}, anew: refused, open: closed, recovery: "heal: all"},
-		{name: "isolated and killed", steps: []string{"isolate: m1", "kill: m1"}, fault: "isolate", anew: refused, open: closed},
+		{name: "kill", fresh: refused, open: closed, recovery: "heal: all", tls: true, inEveryTier: true},
+		{name: "pause", fresh: silent, open: silent, recovery: "heal: all", inEveryTier: true},
+		{name: "isolate", fault: "isolate", fresh: unreachable, open: silent, recovery: "heal: all", inEveryTier: true},
+		{name: "wipe", steps: []string{"backup: b", "wipe: m1"}, fresh: refused, open: closed, recovery: "restore: b", inEveryTier: true},
+		{name: "stop", fresh: refused, open: closed, recovery: "heal: all"},
+		{name: "crash-loop", fresh: refused, open: closed, recovery: "heal: all"},
+		{name: "damage-log", members: 3, fresh: refused, open: closed},
+		{name: "restart", fresh: responds, open: closed},
+		{name: "remove", members: 3, fresh: refused, open: closed},
+		{name: "replace", members: 3, fresh: responds, open: closed},
+		{name: "partition", fault: "partition", members: 3, fresh: responds, open: responds},
+		{name: "slow-network", fault: "slow-network", members: 3, fresh: responds, open: responds},
+		{name: "expire-cert", fault: "expire-cert", members: 3, tls: true, fresh: closed, open: closed, recovery: "heal: all"},
+		{name: "paused and killed", steps: []string{"pause: m1", "kill: m1"}, fresh: refused, open: closed, recovery: "heal: all"},
+		{name: "isolated and killed", steps: []string{"isolate: m1", "kill: m1"}, fault: "isolate", fresh: refused, open: closed},
 	}
 	if inContainers {
-		cases = append(cases, relayCase{name: "lossy-network", fault: "lossy-network", members: 3, anew: responds, open: responds})
+		cases = append(cases, relayCase{name: "lossy-network", fault: "lossy-network", members: 3, fresh: responds, open: responds})
 	}
 	if _, err := os.Stat("/dev/fuse"); err == nil && os.Geteuid() == 0 {
 		cases = append(cases,
-			relayCase{name: "hang-disk", fault: "hang-disk", members: 3, anew: responds, open: responds},
-			relayCase{name: "fail-disk", fault: "fail-disk", members: 3, anew: refused, open: closed, recovery: "heal: all"},
-			relayCase{name: "lose-power", fault: "lose-power", anew: refused, open: closed, recovery: "heal: all"})
+			relayCase{name: "hang-disk", fault: "hang-disk", members: 3, fresh: responds, open: responds},
+			relayCase{name: "fail-disk", fault: "fail-disk", members: 3, fresh: refused, open: closed, recovery: "heal: all"},
+			relayCase{name: "lose-power", fault: "lose-power", fresh: refused, open: closed, recovery: "heal: all"})
 	}
 	return cases
 }
@@ -177,22 +177,22 @@ func (c relayCase) run(t *testing.T, inContainers bool) {
 		etcd.Do(step)
 	}
 
-	g.Expect(relayed.requestAnew(c.anew)).To(gomega.Equal(c.anew), "on a new connection")
+	g.Expect(relayed.requestFresh(c.fresh)).To(gomega.Equal(c.fresh), "on a new connection")
 	g.Expect(request(relayed.open, c.open)).To(gomega.Equal(c.open), "on an open connection")
 	// The runtimes have artifacts of their own, which the relay must not copy.
-	directly := c.anew
-	if !inContainers && c.anew == unreachable { // the proxy that isolates a local process accepts connections
+	directly := c.fresh
+	if !inContainers && c.fresh == unreachable { // the proxy that isolates a local process accepts connections
 		directly = silent
 	}
 	if !inContainers || c.open != closed { // a container's address ends with its process
-		g.Expect(direct.requestAnew(directly)).To(gomega.Equal(directly), "on a new direct connection")
+		g.Expect(direct.requestFresh(directly)).To(gomega.Equal(directly), "on a new direct connection")
 		g.Expect(request(direct.open, c.open)).To(gomega.Equal(c.open), "on an open direct connection")
 	}
 	if c.recovery == "" {
 		return
 	}
 	etcd.Do(c.recovery)
-	g.Expect(relayed.requestAnew(responds)).To(gomega.Equal(responds), "after the recovery")
+	g.Expect(relayed.requestFresh(responds)).To(gomega.Equal(responds), "after the recovery")
 	if c.open == silent {
 		g.Expect(relayed.open.SetDeadline(responds.deadline())).To(gomega.Succeed())
 		g.Expect(relayed.open.Read(make([]byte, 1))).To(gomega.Equal(1), "the request that was waiting")
@@ -206,12 +206,12 @@ func TestTheRelayFollowsAMemberWithoutAStep(t *testing.T) {
 	m := etcd.Member("m1")
 
 	value(m.Kill(t.Context()))
-	g.Expect(client.requestAnew(refused)).To(gomega.Equal(refused))
+	g.Expect(client.requestFresh(refused)).To(gomega.Equal(refused))
 	g.Expect(m.Start(t.Context())).To(gomega.Succeed())
-	g.Expect(client.requestAnew(responds)).To(gomega.Equal(responds), "a connection must wait for a member that is starting")
+	g.Expect(client.requestFresh(responds)).To(gomega.Equal(responds), "a connection must wait for a member that is starting")
 
 	g.Expect(m.Signal(t.Context(), goroutines.Signal)).To(gomega.Succeed()) // the process exits as it does after a panic
-	g.Eventually(client.requestAnew, "1m").WithArguments(refused).Should(gomega.Equal(refused))
+	g.Eventually(client.requestFresh, "1m").WithArguments(refused).Should(gomega.Equal(refused))
 }
 
 func TestADisconnectedClientDoesNotSeeItsMemberDie(t *testing.T) {
@@ -220,9 +220,9 @@ func TestADisconnectedClientDoesNotSeeItsMemberDie(t *testing.T) {
 	client := connect(t, etcd, etcd.Endpoint("m1"))
 	etcd.Do("disconnect: m1")
 	etcd.Do("kill: m1")
-	g.Expect(client.requestAnew(unreachable)).To(gomega.Equal(unreachable))
+	g.Expect(client.requestFresh(unreachable)).To(gomega.Equal(unreachable))
 	g.Expect(request(client.open, silent)).To(gomega.Equal(silent))
 	etcd.Do("reconnect")
-	g.Expect(client.requestAnew(refused)).To(gomega.Equal(refused))
+	g.Expect(client.requestFresh(refused)).To(gomega.Equal(refused))
 	g.Expect(request(client.open, closed)).To(gomega.Equal(closed))
 }

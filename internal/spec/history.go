@@ -80,7 +80,9 @@ func (s Spec) checkSurvivors() error {
 
 // checkBuiltInOnly rejects the options that only the default workflow implements.
 func (s Spec) checkBuiltInOnly() error {
-	if s.isOtherWorkflow() && (s.History != "" || s.Survivors == Killed || s.Workload == Idle || s.EtcdFlags != "") {
+	changesDisaster := s.History != "" || s.Survivors == Killed
+	changesCluster := s.Workload == Idle || s.EtcdFlags != ""
+	if s.isOtherWorkflow() && (changesDisaster || changesCluster) {
 		return errors.New("--history, --survivors, --etcd-flag and --load idle cannot be combined with --runbook, --kubernetes, " +
 			"or --interrupt restore or runbook")
 	}

@@ -42,7 +42,8 @@ func (e *Explorer) searchClusters() (found []Rehearsal) {
 	const attempts = 100
 	for attempt := 0; attempt < attempts && len(found) < clusterCandidates; attempt++ {
 		r, err := e.drawCluster()
-		isFlawed := isSlow(r.Spec) || misusesProfile(r.Spec) || r.Spec.Auth && r.Spec.TLS
+		isRedundant := r.Spec.Auth && r.Spec.TLS // --auth implies --tls
+		isFlawed := isSlow(r.Spec) || misusesProfile(r.Spec) || isRedundant
 		if err == nil && (!isFlawed || attempt >= attempts/2) {
 			found = append(found, r)
 		}

@@ -40,7 +40,7 @@ type definition struct {
 
 // table defines the profiles. The names of the gates are in server/features, and the flags in server/embed/config.go.
 func table() []definition {
-	// Earlier releases compare their hashes with those of a different cluster (server/etcdserver/corrupt.go), such as a restored one.
+	// Earlier releases also compare hashes with members of a different cluster (server/etcdserver/corrupt.go), such as a restored one.
 	const checksClusterID = "3.5.10"
 	return []definition{
 		{Default, nil},
