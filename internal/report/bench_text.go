@@ -179,7 +179,7 @@ func WriteBenchmarkJUnit(w io.Writer, b Benchmark) error {
 		}
 		cases = append(cases, newBenchCase("slowdown "+b.Configurations[c.Candidate].Name, c.Result, text))
 	}
-	suite := newJUnitSuite(cases, nil)
+	suite := newJUnitSuite(cases, 0)
 	suite.Seconds = strconv.FormatFloat(b.Elapsed.Seconds(), 'f', 3, 64)
 	suite.Properties = newJUnitProperties(Report{Labels: b.Labels})
 	return xml.NewEncoder(w).Encode(suite)

@@ -47,3 +47,16 @@ func TestJUnitTimeSpansOverlappingPhases(t *testing.T) {
 		t.Errorf("got %s, want a time of 3.5 seconds", got)
 	}
 }
+
+func TestJUnitTimeIncludesStepsAfterTheLastPhase(t *testing.T) {
+	drill := intactDrill()
+	start := time.Now()
+	drill.Phases = []report.Phase{{StartedAt: start, Duration: 2 * time.Second}}
+	drill.Scenario = &report.Scenario{Steps: []report.ScenarioStep{
+		{Text: "wait: 5s", StartedAt: start.Add(time.Second), Duration: 5 * time.Second, Done: true},
+		{Final: true, StartedAt: start.Add(6 * time.Second), Duration: 3 * time.Second, Done: true},
+	}}
+	if got := render(t, func(w io.Writer) error { return report.WriteJUnit(w, drill) }); !strings.Contains(got, ` time="9.000"`) {
+		t.Errorf("got %s, want a time of 9 seconds", got)
+	}
+}

@@ -87,5 +87,5 @@ func WriteSkippedJUnit(w io.Writer, skipped []SkippedScenario) error {
 	cases := mapSlice(skipped, func(s SkippedScenario) junitCase {
 		return junitCase{Class: "etcd-drill." + filepath.Base(s.File), Name: "result", Skipped: &junitMessage{Text: s.Reason}}
 	})
-	return xml.NewEncoder(w).Encode(newJUnitSuite(cases, nil))
+	return xml.NewEncoder(w).Encode(newJUnitSuite(cases, 0))
 }
