@@ -23,7 +23,8 @@ type Traits struct {
 	Flushes bool
 	// ComesBack reports whether the victims keep running and rejoin the cluster as soon as the fault is healed.
 	ComesBack bool
-	// Pauses reports whether the victims' processes are suspended.
+	// Pauses reports whether the victims' processes are suspended. A lease that is lost after such a fault has hit the leader causes only a
+	// warning, because that is a known bug of etcd.
 	Pauses bool
 	// Answers reports whether the victims keep responding to clients.
 	Answers bool

@@ -35,8 +35,10 @@
 //
 // # Results and environment
 //
-// The steps are logged as they start. A failed test keeps its run directory, with the report and the evidence, and logs the path. A passed
-// test leaves nothing behind, unless go test runs with -artifacts. Under Ginkgo, a Spec.Seed of 0 is derived from the suite's --seed.
+// The steps are logged as they start. To see them, use go test -v, or ginkgo -v for a spec. A failed test keeps its run directory, with the
+// report and the evidence, and logs the path. A passed test leaves nothing behind, unless go test runs with -artifacts.
+//
+// Under Ginkgo, a Spec.Seed of 0 is derived from the suite's --seed.
 //
 // As for the etcd-drill command, the environment variables ETCD_DRILL_RUNTIME and ETCD_DRILL_ETCD select the runtime and the etcd version.
 // By default, the runtime is one that supports Spec.Fault. On Kubernetes, ETCD_DRILL_IMAGE selects etcd-drill's image, and
