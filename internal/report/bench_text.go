@@ -7,7 +7,6 @@ import (
 	"io"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/etcd-drill/etcd-drill/internal/sys/wrap"
@@ -179,8 +178,7 @@ func WriteBenchmarkJUnit(w io.Writer, b Benchmark) error {
 		}
 		cases = append(cases, newBenchCase("slowdown "+b.Configurations[c.Candidate].Name, c.Result, text))
 	}
-	suite := newJUnitSuite(cases, 0)
-	suite.Seconds = strconv.FormatFloat(b.Elapsed.Seconds(), 'f', 3, 64)
+	suite := newJUnitSuite(cases, b.Elapsed)
 	suite.Properties = newJUnitProperties(Report{Labels: b.Labels})
 	return xml.NewEncoder(w).Encode(suite)
 }
