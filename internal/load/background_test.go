@@ -85,6 +85,13 @@ func TestBackgroundLeavesAnOldMemberAlone(t *testing.T) {
 	if version := <-asked; !strings.HasPrefix(version, "3.") {
 		t.Errorf("got the version %q", version)
 	}
+	// The member has no stream at first in any case, so wait until clients that started later have opened theirs.
+	later := StartBackground(t.Context(), BackgroundOptions{Targets: []Target{m}, Observer: &Observer{}, Suits: func(string) bool {
+		return true
+	}})
+	defer later.Stop()
+	awaitMetric(t, m, "watcher_total", idleWatchCount)
+	later.Stop()
 	awaitMetric(t, m, "watch_stream_total", 0)
 }
 
