@@ -8,6 +8,7 @@ import (
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
+	"github.com/onsi/gomega/gbytes"
 
 	"github.com/etcd-drill/etcd-drill/internal/report"
 )
@@ -35,9 +36,11 @@ var _ = Describe("rehearse --duration", Label("cli", "etcd"), func() {
 	})
 
 	It("groups equal failures with --keep-going", Label("full"), func(ctx SpecContext) {
-		flags := shortRehearsal("--duration", "40s", "--members", "1", "--keys", "300", "--rto", "1ms", "--keep-going")
+		flags := shortRehearsal("--duration", "1h", "--members", "1", "--keys", "300", "--rto", "1ms", "--keep-going")
 		p := processUser().run("rehearse", flags...)
-		p.expectExit(ctx, 1)
+		Eventually(ctx, p.Err).Should(gbytes.Say("rehearsal 3: "))
+		p.Interrupt()
+		p.expectExit(ctx, 130)
 		Expect(summaryOf(p).Exploration.Findings).To(ConsistOf(HaveField("Rehearsals", ContainElements(1, 2))))
 	})
 
