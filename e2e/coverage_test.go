@@ -33,6 +33,13 @@ func submatches(pattern string, text []byte) (values []string) {
 	return values
 }
 
+var _ = ReportBeforeSuite(func(report Report) {
+	if suite.preview.SuiteDescription != "" { // the preview itself runs this hook too
+		listed := suite.preview.PreRunStats.TotalSpecs
+		Expect(report.PreRunStats.TotalSpecs).To(Equal(listed), "the suite should have every spec of its preview")
+	}
+})
+
 var _ = Describe("the labels", Label("smoke"), func() {
 	It("select a spec of every command for make test", func(ctx SpecContext) {
 		completion := processUser().call("__complete", "")

@@ -5,8 +5,10 @@ package e2e
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 
@@ -16,6 +18,8 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/harness/host"
 	"github.com/etcd-drill/etcd-drill/harness/release"
+	"github.com/etcd-drill/etcd-drill/internal/sys/etcdtest"
+	"github.com/etcd-drill/etcd-drill/internal/sys/specpreview"
 	"github.com/etcd-drill/etcd-drill/internal/sys/userdir"
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
@@ -34,19 +38,47 @@ const specTimeout = 15 * time.Minute
 
 const envEtcd = "ETCD_DRILL_ETCD"
 
+const suiteName = "e2e"
+
+// TestMain runs the suite, lists its specs, or acts as the broken etcdutl if the wrapper script from brokenBuild started the test binary.
+func TestMain(m *testing.M) {
+	RegisterFailHandler(Fail) // the preview needs it too, because some containers make assertions
+	switch defect := os.Getenv(envDefect); {
+	case defect != "":
+		exitOnError(brokenEtcdutl(defect, os.Args[1:]), brokenEtcdutlExitCode)
+	case slices.Equal(os.Args[1:], []string{specpreview.Arg}):
+		exitOnError(specpreview.Serve(suiteName, os.Stdin, os.Stdout), 1)
+	default:
+		etcdtest.ClearCIEnvironment()
+		os.Exit(m.Run())
+	}
+}
+
+func exitOnError(err error, code int) {
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "Error:", err)
+		os.Exit(code)
+	}
+}
+
 func TestE2E(t *testing.T) {
-	RegisterFailHandler(Fail)
 	config, _ := GinkgoConfiguration()
 	if testing.Short() {
 		config.LabelFilter = cmp.Or(config.LabelFilter, "smoke")
 	}
-	suite.preview = PreviewSpecs("e2e", config)
+	binary, err := os.Executable()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if suite.preview, err = specpreview.List(t.Context(), binary, config); err != nil {
+		t.Fatal(err)
+	}
 	skip, err := otherShares(suite.preview, os.Getenv(envShare))
 	if err != nil {
 		t.Fatal(err)
 	}
 	config.SkipStrings = append(config.SkipStrings, skip...)
-	RunSpecs(t, "e2e", config, AroundNode(func(ctx context.Context, body func(context.Context)) {
+	RunSpecs(t, suiteName, config, AroundNode(func(ctx context.Context, body func(context.Context)) {
 		ctx, cancel := context.WithTimeout(ctx, specTimeout)
 		defer cancel()
 		body(ctx)
