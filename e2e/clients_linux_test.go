@@ -13,6 +13,7 @@ import (
 	. "github.com/onsi/gomega"
 
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
+	"github.com/etcd-drill/etcd-drill/internal/load"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 )
 
@@ -63,12 +64,14 @@ var _ = Describe("the clients' figures", Label("etcd", "scenario"), func() {
 	})
 
 	It("follow the members with the ordinary client", Label("full"), func(ctx SpecContext) {
-		p := processUser().runSteps("add: m2; add: m3; remove: m1; wait: 8s", "--members", "1")
+		p := processUser().runSteps("add: m2; add: m3; remove: m1; wait: 12s", "--members", "1")
 		p.expectExit(ctx, 0)
-		waitStarted := p.report().Scenario.Steps[3].StartedAt
+		// Until the election, the members forward writes to the removed leader. Those fail only when they time out.
+		leaders := p.report().Clients.Measurements[0].Leaders
+		lastTimeout := leaders[len(leaders)-1].From.Add(load.Patience)
 		ordinary := p.report().Clients.Ordinary
 		Expect(ordinary.Pending).To(BeZero())
-		Expect(ordinary.Failures).NotTo(ContainElement(HaveField("To", BeTemporally(">", waitStarted.Add(2*time.Second)))))
+		Expect(ordinary.Failures).NotTo(ContainElement(HaveField("To", BeTemporally(">", lastTimeout.Add(time.Second)))))
 	})
 
 	for _, seed := range seeds("1-3") {
