@@ -19,13 +19,18 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/host"
 )
 
+// enableHangups keeps the spec's child processes from inheriting an ignored SIGHUP when the suite runs under nohup.
+func enableHangups() {
+	hangups := make(chan os.Signal, 1)
+	signal.Notify(hangups, syscall.SIGHUP)
+	DeferCleanup(signal.Stop, hangups)
+}
+
 var _ = Describe("an interrupted run", Label("crash", "etcd"), func() {
 	DescribeTable(
 		"cleans up and exits with code 130",
 		func(ctx SpecContext, at drill.EventName, sig syscall.Signal, args ...string) {
-			hangups := make(chan os.Signal, 1) // under nohup, child processes would otherwise inherit an ignored SIGHUP
-			signal.Notify(hangups, syscall.SIGHUP)
-			DeferCleanup(signal.Stop, hangups)
+			enableHangups()
 			p := newUser().run("rehearse", args...)
 			p.awaitEvent(ctx, at)
 			p.Signal(sig)

@@ -36,6 +36,7 @@ func (c *caller) startEndlessStep(ctx context.Context) {
 
 var _ = Describe("the cleanup of rehearse --app -", Label("cli", "etcd"), func() {
 	DescribeTable("interrupts a step", func(ctx SpecContext, signal syscall.Signal) {
+		enableHangups()
 		c := newUser().serve("--members", "1")
 		c.started(ctx)
 		c.startEndlessStep(ctx)
