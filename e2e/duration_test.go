@@ -44,6 +44,13 @@ var _ = Describe("rehearse --duration", Label("cli", "etcd"), func() {
 		Expect(summaryOf(p).Exploration.Findings).To(ConsistOf(HaveField("Rehearsals", ContainElements(1, 2))))
 	})
 
+	It("fails at the deadline if a rehearsal has failed with --keep-going", Label("full"), func(ctx SpecContext) {
+		flags := shortRehearsal("--duration", "1ms", "--members", "1", "--keys", "300", "--rto", "1ms", "--keep-going")
+		p := processUser().run("rehearse", flags...)
+		p.expectExit(ctx, 1)
+		Expect(summaryOf(p).Exploration.Findings).To(HaveLen(1))
+	})
+
 	It("stops at the first failure, and prints a command that replays it", func(ctx SpecContext) {
 		p := processUser().run("rehearse", shortRehearsal("--duration", "1h", "--members", "1", "--keys", "300", "--max-lost", "0")...)
 		p.expectExit(ctx, 1)
