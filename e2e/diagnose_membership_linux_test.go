@@ -30,6 +30,19 @@ var _ = Describe("diagnose", Label("cli", "etcd"), func() {
 		g.expectMembers(ctx, g.hosts)
 	})
 
+	DescribeTable("adds a removed member to one voter that has a learner", Label("full"), func(ctx SpecContext, more ...plannedFault) {
+		plan := outagePlan{Voters: 2, HasLearner: true, Formation: atOnce, History: young, Backup: never}
+		plan.Faults = append([]plannedFault{{remove, []int{0}}}, more...)
+		g := plan.start(ctx, rand.New(rand.NewPCG(1, 0)))
+		g.injectFaults(ctx)
+		g.recover(ctx, "a")
+		g.expectLoss(ctx, nothingWithoutRestore)
+		g.expectMembers(ctx, g.hosts)
+	},
+		Entry("that is running"),
+		Entry("that has lost its data", plannedFault{wipe, []int{2}}),
+	)
+
 	It("names the process that has locked a stopped member's database", func(ctx SpecContext) {
 		o := startOutage(ctx, newOwnCluster(ctx, "http", "a"))
 		o.hosts[0].systemctl("stop")

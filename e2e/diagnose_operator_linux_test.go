@@ -200,6 +200,10 @@ func (op *onCall) decide(ctx context.Context, now move, d diagnose.Diagnosis) mo
 	if naming := alternative(d, "it belongs to "+now.host+":"); naming.Script != "" {
 		return move{now.host, naming.Script}
 	}
+	if remove := alternative(d, "To remove the learner"); remove.Script != "" {
+		op.pasteCarelessly(ctx, now.host, remove.Script)
+		return op.afterChange(ctx, now, d)
+	}
 	elsewhere := map[string]string{}
 	afterRefusal := map[string]string{}
 	var gone []string

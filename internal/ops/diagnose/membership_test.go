@@ -81,6 +81,27 @@ func TestRemovedMember(t *testing.T) {
 	})
 }
 
+func TestSecondVoterThatCannotJoinAsALearner(t *testing.T) {
+	// m1 has been removed, m2 is the only voter, and m3 is a learner.
+	remaining := func(version string, running ...int) func(*Facts) {
+		list := three()[1:]
+		list[1].Learner = true
+		return func(f *Facts) {
+			f.Host.Configured = configured(1, 2, 3)
+			f.Host.Data.List = list
+			f.run(true, func(r *probe.Response) { r.List = list; r.Status.Version = version }, running...)
+		}
+	}
+	const joins = "member add|member.old"
+	expectDiagnoses(t, map[string]outage{
+		"because of a running learner": {remaining("3.6.8", 2, 3), MemberLost, "Promote or remove m3|member promote 3|repeat remove 3", joins},
+		"because of a lost learner": {
+			func(f *Facts) { remaining("3.6.8", 2)(f); f.Lost = []string{"m3"} }, MemberLost, "Remove m3|repeat remove 3", joins + "|member promote",
+		},
+		"because etcd forgets promotions": {remaining("3.5.16", 2, 3), MemberLost, "Upgrade etcd", joins + "|member promote|member remove"},
+	})
+}
+
 func TestJoinThatWentWrong(t *testing.T) {
 	// The member has been added, and was then started with --initial-cluster-state=new.
 	startedAsNew := func(added, other int, quorum bool) func(*Facts) {

@@ -22,7 +22,7 @@ func (c cluster) replaceFromHere(m Member) []Step {
 	}
 	e := effect{newcomer: m, removes: c.toRemoveFor(m), contacts: c.members.in(Serving).voters()}
 	// Nothing on its host would remember a promotion, so it joins as a voter unless that costs the cluster its quorum.
-	asLearner := m.Learner || !c.toleratesNewVoter(e.removes) && c.whyNoLearner(m) == ""
+	asLearner := m.Learner || !c.toleratesNewVoter(e.removes) && c.canJoinAsLearner(m)
 	e.addsVoter = !asLearner
 	var plain []string
 	for _, removed := range e.removes {
@@ -101,11 +101,7 @@ func (c cluster) complete() (steps []Step) {
 		return nil
 	}
 	for _, m := range c.members.in(Serving).where(func(m Member) bool { return m.Learner }) {
-		text := fmt.Sprintf("If %s is meant to vote, run this on any voting member. etcd refuses until the learner has caught up.", m.Name)
-		if reason := c.whyNoPromotion(); reason != "" {
-			text += " Upgrade first, because " + reason + "."
-		}
-		steps = append(steps, Step{Text: text, Script: "etcdctl member promote " + m.ID.String(), Alternative: true})
+		steps = append(steps, c.promote(m))
 	}
 	if declared := c.absentees().where(c.isDeclaredLost); len(declared) > 0 {
 		steps = append(steps, c.replaceFromHere(declared[0])...)

@@ -153,7 +153,7 @@ func (c cluster) planJoin(local Member) joining {
 	j.newcomer.PeerURLs = c.ownPeerURLs()
 	if j.adds {
 		j.removes = c.toRemoveFor(local)
-		j.asLearner = j.role == asLearner || c.whyNoLearner(local) == ""
+		j.asLearner = j.role == asLearner || c.canJoinAsLearner(local)
 	}
 	j.initialCluster = c.initialCluster(j.newcomer, j.removes)
 	return j
@@ -199,7 +199,7 @@ func (c cluster) describeJoin(local Member, j joining) string {
 	case !j.adds:
 		text = fmt.Sprintf("Start %s as a new member.", local.Name)
 	case !j.asLearner:
-		text += fmt.Sprintf(" It joins as a voting member, because %s.", c.whyNoLearner(local))
+		text += fmt.Sprintf(" It joins as a voting member, because %s.", c.learnerObstacle(local).reason)
 	case j.role == asVoter:
 		text += " It joins as a learner, and is promoted when it has caught up."
 	}

@@ -4,11 +4,8 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
-
-	"golang.org/x/mod/semver"
 
 	"github.com/etcd-drill/etcd-drill/internal/collect/probe"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
@@ -92,8 +89,9 @@ func (c cluster) requireQuorum(e effect) []Step {
 			"cluster its quorum. Specify a client URL for each member, and run this command again.",
 			serving, count(len(c.members.voters()), "voting member"))}}
 	case e.addsVoter && !c.toleratesNewVoter(e.removes):
-		return []Step{{Text: fmt.Sprintf("%s cannot join as a learner, because %s. As a voting member, it would cost the cluster its quorum "+
-			"until it has joined. Resolve that, and run this command again.", e.newcomer.Name, c.whyNoLearner(e.newcomer))}}
+		o := c.learnerObstacle(e.newcomer)
+		return append([]Step{{Text: fmt.Sprintf("%s cannot join as a learner, because %s. As a voting member, it would cost the cluster its "+
+			"quorum until it has joined. %s, and run this command again.", e.newcomer.Name, o.reason, o.remedy)}}, o.choices...)
 	}
 	return nil
 }
@@ -102,35 +100,6 @@ func (c cluster) requireQuorum(e effect) []Step {
 func (c cluster) toleratesNewVoter(removes members) bool {
 	voters := len(c.members.voters()) - len(removes.voters()) + 1
 	return len(c.members.voters().in(Serving)) > voters/2
-}
-
-// whyNoLearner returns why a member cannot be added as a learner and then promoted, or "".
-func (c cluster) whyNoLearner(newcomer Member) string {
-	if learners := c.members.without(newcomer).listed().where(func(m Member) bool { return m.Learner }); len(learners) > 0 {
-		return "etcd allows only one learner, and " + learners[0].Name + " has not been promoted or removed"
-	}
-	if unread := c.members.in(Serving).where(func(m Member) bool { return !m.responds() }); len(unread) > 0 {
-		return "the etcd version of " + unread[0].Name + " is unknown"
-	}
-	return c.whyNoPromotion()
-}
-
-// whyNoPromotion names a member whose etcd version would forget a promotion, or returns "".
-func (c cluster) whyNoPromotion() string {
-	versions := map[string]string{}
-	if c.Host != nil {
-		versions[c.Host.Name] = c.Host.Version
-	}
-	for _, m := range c.members.in(Serving) {
-		versions[m.Name] = m.response.Status.Version
-	}
-	for _, name := range slices.Sorted(maps.Keys(versions)) {
-		// These releases forget the promotion, which later blocks the upgrade to 3.6 (etcd-io/etcd#19557).
-		if v := "v" + versions[name]; semver.Compare(v, "v3.5.1") >= 0 && semver.Compare(v, "v3.5.19") <= 0 {
-			return fmt.Sprintf("%s runs etcd %s, which does not store promotions before 3.5.20", name, versions[name])
-		}
-	}
-	return ""
 }
 
 // requireSource completes rule 1. A new member must be able to reach the others, and must copy the right data.
