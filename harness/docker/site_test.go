@@ -215,8 +215,10 @@ func TestLookupOfAStoppedMemberDoesNotTimeOut(t *testing.T) {
 		"--election-timeout=8000") // raises the dial timeout, for a busy machine
 	_, err := n.Wait(t.Context())
 	check(t, err)
-	if log := n.tail(t.Context(), n.container.GetContainerID()); !strings.Contains(log, "no such host") {
-		t.Errorf("the lookup of m2 did not fail with \"no such host\"%s", log)
+	log := n.tail(t.Context(), n.container.GetContainerID())
+	// On an internal network, an engine with the fix for CVE-2024-29018 may respond with SERVFAIL, which Go calls "server misbehaving".
+	if !strings.Contains(log, "no such host") && !strings.Contains(log, "server misbehaving") {
+		t.Errorf("the engine did not reject the lookup of m2%s", log)
 	}
 }
 
