@@ -73,6 +73,17 @@ func TestReleasedRunsKeepTheirVerdicts(t *testing.T) {
 			"refused":         report.Failed,
 			"scenario-failed": report.Failed,
 		},
+		"800cdebb": {
+			"passed":           report.Passed,
+			"own":              report.Passed,
+			"upgrade":          report.Passed,
+			"upgrade-restored": report.Passed,
+			"scenario-alarm":   report.Passed,
+			"scenario-profile": report.Passed,
+			"refused":          report.Failed,
+			"scenario-failed":  report.Failed,
+			"protocol":         report.NoVerdict,
+		},
 	} {
 		dir := extract(t, release)
 		for run, want := range runs {
