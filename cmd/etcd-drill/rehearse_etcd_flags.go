@@ -29,7 +29,7 @@ func (r *rehearseCommand) checkEtcdFlags(ctx context.Context) error {
 		rejection := r.builds.rejection(ctx, linked.Etcd().Program, setting)
 		isMalformed := strings.HasSuffix(rejection, ": parse error") // see errParse in package flag
 		if rejection != "" && isEmbedded || isMalformed {
-			reason := cmp.Or(scenario.ExplainEtcdFlag(setting), fmt.Errorf("etcd reports: %s. See `etcd-drill etcd --help`", rejection))
+			reason := cmp.Or(scenario.ExplainEtcdFlag(setting), fmt.Errorf("etcd reports: %s", rejection))
 			return usage(fmt.Errorf("invalid --etcd-flag %s: %w", setting, reason))
 		}
 	}

@@ -26,7 +26,8 @@ const ordinaryLabel = "one ordinary client"
 // ordinaryDiffers explains the ordinary client's failures next to the gap.
 const ordinaryDiffers = "This can differ from the gap: each request waits up to 5s for one member, but any member ends the gap."
 
-// ordinaryFacts returns what the ordinary client saw. That it saw no failure means nothing if it was not running during a fault.
+// ordinaryFacts returns what the ordinary client saw. That it saw no failure means nothing if it was not running during a fault, or if
+// it was stopped before its requests could time out.
 func (r Report) ordinaryFacts() []fact {
 	s := r.Clients.Ordinary
 	if s == nil {
@@ -37,9 +38,7 @@ func (r Report) ordinaryFacts() []fact {
 	switch {
 	case len(s.Failures) > 0:
 		text = sharesText(*s) + " failed, " + r.failuresText(s.Failures)
-	case s.Pending > 0:
-		text = "no failure yet, but it was stopped with " + pluralize(s.Pending, "request") + " unanswered"
-	case sent == 0 || r.Clients.LongestGap.AtLeast:
+	case s.Pending > 0 || sent == 0 || r.Clients.LongestGap.AtLeast:
 		return nil
 	}
 	return []fact{{Label: ordinaryLabel, Value: text}}

@@ -179,10 +179,13 @@ func TestClientLinesClaimOnlyWhatWasSeen(t *testing.T) {
 			gapOf3s(ledger.Measurement{Ordinary: failing, Disruptions: []ledger.Period{periodAt(2.1, 2.9)}}),
 			"28% of 50 reads and 40% of 50 writes failed, for at least 5.9s after step 2 (kill: leader)", "unanswered",
 		},
-		"no failure":       {gapOf3s(ledger.Measurement{Ordinary: served}), "none of 100 requests failed", ordinaryDiffers},
-		"pending requests": {gapOf3s(ledger.Measurement{Ordinary: &ledger.Sample{Pending: 6}}), "6 requests unanswered", "none of"},
+		"no failure": {gapOf3s(ledger.Measurement{Ordinary: served}), "none of 100 requests failed", ordinaryDiffers},
+		"pending requests": {
+			gapOf3s(ledger.Measurement{Ordinary: &ledger.Sample{Reads: served.Reads, Pending: 6}}), "latency", ordinaryLabel,
+		},
 		"no leader": {
-			gapOf3s(ledger.Measurement{Leaders: []ledger.Leadership{{Member: "m1", Period: periodAt(0, 2)}}}), "none seen for 8.0s", "quorum",
+			gapOf3s(ledger.Measurement{Leaders: []ledger.Leadership{{Member: "m1", Period: periodAt(0, 2)}}}),
+			"elections: 0; leader: m1; no leader seen: 8.0s", "quorum",
 		},
 		"a restore": {
 			withRecovery(gapOf3s(ledger.Measurement{}), ScenarioRecovery{History: 1}, time.Minute), "gap: at least 3.0s", "gap 3",

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
@@ -159,7 +158,7 @@ func (r Report) clientFacts() []fact {
 	if c.Acknowledged > 0 {
 		facts = append(facts, fact{Label: "latency", Value: c.latencyText()})
 	}
-	return slices.Concat(facts, []fact{{Label: "elections", Value: c.electionText()}}, r.ordinaryFacts())
+	return slices.Concat(facts, c.electionFacts(), r.ordinaryFacts())
 }
 
 // clientLines returns the figures of the run for the text form: one line for the cluster, and one for the ordinary client.
@@ -175,27 +174,32 @@ func (r Report) clientLines() []string {
 	return labelLines("Clients:", append(lines, r.ordinaryNotes()...))
 }
 
-// electionText returns the number of elections, and the sequence of leaders.
-func (c *Clients) electionText() string {
+// electionFacts returns the number of elections, the sequence of leaders, and the longest time without one.
+func (c *Clients) electionFacts() []fact {
 	const maxShownLeaders = 8
-	var leaders, histories []string
-	for _, m := range c.Measurements {
-		names := mapSlice(m.Leaders, func(l ledger.Leadership) string { return l.Member })
-		leaders = append(leaders, names...)
-		histories = append(histories, cmp.Or(strings.Join(names, ", then "), "unknown"))
+	var leaders []string
+	for i, m := range c.Measurements {
+		for j, leader := range m.Leaders {
+			name := leader.Member
+			if i > 0 && j == 0 { // not counted as an election
+				name += " (after a recovery)"
+			}
+			leaders = append(leaders, name)
+		}
 	}
 	if len(leaders) == 0 {
-		return "unknown, because no leader was seen"
+		return []fact{{Label: "elections", Value: "unknown, because no leader was seen"}}
 	}
-	text := "leader " + strings.Join(histories, "; after a recovery ")
+	sequence := fact{Label: "leader", Value: strings.Join(leaders, ", then ")}
 	if len(leaders) > maxShownLeaders {
-		text = "last leader " + leaders[len(leaders)-1]
+		sequence = fact{Label: "last leader", Value: leaders[len(leaders)-1]}
 	}
+	facts := []fact{{Label: "elections", Value: fmt.Sprint(len(c.Elected))}, sequence}
 	// An ordinary election is already in the gap.
 	if leaderless := c.longestWithoutLeader(); leaderless >= 3*time.Second {
-		text += "; none seen for " + formatDuration(leaderless)
+		facts = append(facts, fact{Label: "no leader seen", Value: formatDuration(leaderless)})
 	}
-	return fmt.Sprintf("%d (%s)", len(c.Elected), text)
+	return facts
 }
 
 // longestWithoutLeader returns the longest time from one leader's last claim to lead until the next leader's first, or until the end.

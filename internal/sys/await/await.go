@@ -88,10 +88,13 @@ func isOutOfTime(ctx context.Context, interval time.Duration) bool {
 
 func timeoutError(ctx context.Context, c Condition, waited time.Duration, last error) error {
 	err := context.Cause(ctx)
-	if last == nil {
-		return fmt.Errorf("wait for %s: %w after %s", c.Name, err, waited.Round(time.Millisecond))
+	if errors.Is(ctx.Err(), err) { // any other cause is a complete message, often with a duration of its own
+		err = fmt.Errorf("%w after %s", err, waited.Round(time.Millisecond))
 	}
-	return fmt.Errorf("wait for %s: %w after %s; last error: %w", c.Name, err, waited.Round(time.Millisecond), last)
+	if last == nil {
+		return fmt.Errorf("wait for %s: %w", c.Name, err)
+	}
+	return fmt.Errorf("wait for %s: %w; last error: %w", c.Name, err, last)
 }
 
 // Pause blocks for the duration, or returns the context's cause if the context is done first. It is for delays that are part of a drill,
