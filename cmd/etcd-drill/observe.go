@@ -57,7 +57,7 @@ The workload writes at most 40 small keys per second under the "etcd-drill/"
 prefix and deletes them at the end. Writes go only to URLS and the --after URLs,
 which may point to a Service or a load balancer. Each member must also be
 reachable individually, at one of these URLs or at a URL that it advertises.`,
-		Example: `  etcd-drill observe http://etcd:2379 --write-to-it -- go test ./e2e
+		Example: `  etcd-drill observe http://etcd:2379 --write-to-it -- go test -count=1 ./e2e
   etcd-drill observe A:2379,B:2379,C:2379 --write-to-it --rto 2m \
     --cacert ca.pem --cert root.pem --key root-key.pem -- ./break-and-restore.sh`,
 		Args: observeArgs,
