@@ -40,6 +40,7 @@ func (f *fixture) StartWorkload(ctx context.Context, keys int) error {
 	if written.Revision > 1 {
 		return fmt.Errorf("%w: the cluster has keys that the workload did not write, so it could not be verified", ErrUsage)
 	}
+	d.spec = spec.WithWorkload(d.spec)
 	d.spec.Keys = keys
 	if err := d.spec.Check(); err != nil {
 		return err
@@ -47,6 +48,7 @@ func (f *fixture) StartWorkload(ctx context.Context, keys int) error {
 	if err := d.checkRuntime(ctx, d.spec); err != nil {
 		return err
 	}
+	d.requested = spec.WithWorkload(d.requested)
 	d.joiners = spec.LikelySuccessors(d.spec)
 	d.policy.ownWorkload = false
 	d.required = spec.Required(spec.Scenario, d.spec, false)

@@ -59,7 +59,7 @@ func ExampleOpen() {
 			log.Panic(err)
 		}
 	}
-	var opts drill.Options // set as in the example for Rehearse
+	var opts drill.Options // set as in the example for Rehearse, but without Goals
 	d, err := drill.Open(ctx, drill.DefaultSpec(), opts)
 	defer func() { check(d.Close(ctx)) }()
 	check(err)

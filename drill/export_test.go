@@ -16,7 +16,7 @@ func WithCollectorHook(ctx context.Context, hook func(ctx context.Context, name 
 
 // RehearseWithoutAPIServer is like Rehearse for a Kubernetes rehearsal, on a machine that has no kube-apiserver.
 func RehearseWithoutAPIServer(ctx context.Context, spec Spec, opts Options) (Report, error) {
-	d, err := Open(ctx, spec, opts)
+	d, err := open(ctx, spec, opts)
 	if d == nil {
 		return Report{}, err
 	}

@@ -53,7 +53,7 @@ type Options struct {
 	Progress func(live func() string)
 	// Chosen is the reason why Runtime was selected, for the report. It is empty if the user specified the runtime.
 	Chosen string
-	// Goals are the recovery targets. The report states whether each was met.
+	// Goals are the recovery targets. The report states whether each was met. Each one overrides that of Spec.Scenario.
 	Goals Goals
 	// Labels are the user's annotations, such as the environment or a ticket, for the report.
 	Labels map[string]string
@@ -67,7 +67,12 @@ type Options struct {
 
 	// overloaded describes the CPU load of the members' machine if it is too high. It is nil if that load is unknown.
 	overloaded func() string
+	// warnings describe the parts of the request that have no effect, and that the drill's own spec does not show.
+	warnings []string
 }
+
+// warningsFor describes everything that has no effect in a drill with these options and the given spec.
+func (o Options) warningsFor(s Spec) []string { return slices.Concat(o.warnings, spec.Warnings(s)) }
 
 // Keep specifies when data directories and backup copies are kept in the run directory. The evidence is always kept.
 type Keep string

@@ -199,6 +199,7 @@ func addReportFacts(t *testing.T, result drill.Report, add func(string, ...any))
 	if err := json.Unmarshal(must(json.Marshal(result))(t), &fields); err != nil {
 		t.Fatal(err)
 	}
+	delete(fields, "specWarnings") // they describe the request, not the run
 	for name, value := range fields {
 		add("field: %s", name)
 		var inner map[string]json.RawMessage

@@ -60,7 +60,7 @@ func retest(ctx context.Context, s Spec, opts Options, first Report) (Report, er
 	var d *Drill
 	err := artifacts.Folder(first.Folder).MoveToRestart(first)
 	if err == nil {
-		d, err = Open(ctx, s, opts)
+		d, err = open(ctx, s, opts)
 	}
 	if d == nil {
 		err = fmt.Errorf("test the runbook again with the data wiped: %w", err)

@@ -43,7 +43,7 @@ func Serve(ctx context.Context, spec Spec, opts Options, ready func(ServedBackup
 	if spec.UserBackup == nil {
 		return fmt.Errorf("%w: Spec.UserBackup is required", ErrUsage)
 	}
-	d, err := Open(ctx, spec, opts)
+	d, err := open(ctx, spec, opts)
 	if d == nil {
 		return err
 	}

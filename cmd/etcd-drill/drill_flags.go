@@ -108,6 +108,7 @@ func (d *drillFlags) validate(flags *pflag.FlagSet) (err error) {
 	if d.labels, err = parseLabels(flags); err != nil {
 		return err
 	}
+	d.spec = spec.Derived(d.spec)
 	if !flags.Changed("seed") {
 		d.spec.Seed = randomSeed()
 	}

@@ -183,8 +183,8 @@ func (r *rehearseCommand) parseScenario(file scenarioText, flags *pflag.FlagSet)
 
 // applySetting sets a flag to its value in a scenario file, and validates the result.
 func (r *rehearseCommand) applySetting(flags *pflag.FlagSet, setting scenario.Setting) error {
-	if limitsLoss := setting.Flag == "rpo" || setting.Flag == "max-lost"; limitsLoss && r.spec.App != nil {
-		return fmt.Errorf("%s cannot be used with --app, because your application's writes are not recorded", setting.Flag)
+	if spec.IsTarget(setting) {
+		return spec.SetTarget(&r.goals, r.spec, setting)
 	}
 	flag := flags.Lookup(setting.Flag)
 	if err := flag.Value.Set(setting.Value); err != nil {
@@ -197,12 +197,6 @@ func (r *rehearseCommand) applySetting(flags *pflag.FlagSet, setting scenario.Se
 		return fmt.Errorf("invalid %s %q: %w", setting.Flag, setting.Value, err)
 	}
 	switch setting.Flag {
-	case "rto":
-		r.goals.RTO = new(r.rto)
-	case "rpo":
-		r.goals.RPO = new(r.rpo)
-	case "max-lost":
-		r.goals.MaxLost = new(r.maxLost)
 	case "profile":
 		return profile.Check(setting.Value)
 	case "load":
@@ -210,14 +204,14 @@ func (r *rehearseCommand) applySetting(flags *pflag.FlagSet, setting scenario.Se
 			return fmt.Errorf("invalid load %q: must be heavy, or be omitted", setting.Value)
 		}
 	case "value-size", "workers":
-		workload := drill.DefaultSpec()
+		workload := spec.Derived(drill.DefaultSpec())
 		workload.ValueBytes = r.spec.ValueBytes
 		workload.Workers = r.spec.Workers
 		if err := workload.Check(); err != nil {
 			return errors.New(strings.TrimPrefix(err.Error(), drill.ErrUsage.Error()+": "))
 		}
 	}
-	return r.goals.Check()
+	return nil
 }
 
 // readAtMost returns the start of a file, which may be a pipe.

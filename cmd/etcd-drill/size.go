@@ -1,12 +1,11 @@
 package main
 
 import (
-	"errors"
-	"math"
 	"strconv"
-	"strings"
 
 	"github.com/docker/go-units"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/quantity"
 )
 
 // byteSize is a flag value for a number of bytes, such as 10GiB, 10Gi, 500M or 4096. Units are powers of 1024.
@@ -22,15 +21,11 @@ func (b *byteSize) String() string {
 
 // Set implements pflag.Value.
 func (b *byteSize) Set(text string) error {
-	if strings.HasSuffix(text, "i") { // a Kubernetes quantity
-		text += "B"
+	parsed, err := quantity.ParseSize(text)
+	if err == nil {
+		*b = byteSize(parsed)
 	}
-	n, err := units.RAMInBytes(text)
-	if err != nil || n <= 0 {
-		return errors.New("must be a positive size such as 10GiB, 10Gi, 500M or 4096")
-	}
-	*b = byteSize(n)
-	return nil
+	return err
 }
 
 // Type implements pflag.Value.
@@ -44,16 +39,11 @@ func (b *byteCount) String() string { return strconv.Itoa(int(*b)) }
 
 // Set implements pflag.Value.
 func (b *byteCount) Set(text string) error {
-	if n, err := strconv.ParseInt(text, 0, strconv.IntSize); err == nil {
-		*b = byteCount(n)
-		return nil
+	parsed, err := quantity.ParseCount(text)
+	if err == nil {
+		*b = byteCount(parsed)
 	}
-	var size byteSize
-	if size.Set(text) != nil || size > math.MaxInt32 {
-		return errors.New("must be a size such as 100 or 4Ki")
-	}
-	*b = byteCount(size)
-	return nil
+	return err
 }
 
 // Type implements pflag.Value.

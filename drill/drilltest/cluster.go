@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"testing"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -36,19 +37,17 @@ type fixture = application.Fixture[*drill.Outage]
 
 // Start starts a cluster, and removes it when the test ends. On Kubernetes, the next call must be StartWorkload.
 //
-// The spec describes the cluster. Its recovery method is ignored, and so is its workload unless you call StartWorkload.
+// The spec describes the cluster. Its recovery method only causes a warning, and so does its workload unless you call StartWorkload.
 //
 // Unlike [Run], Start does not inject Spec.Fault. It only selects a runtime that supports the fault, and starts the members for it. List
 // there, separated by commas, each disk or network fault that you will pass to [Cluster.Inject].
 func Start(t testing.TB, spec drill.Spec) *Cluster {
 	t.Helper()
-	if field := spec.FieldWithoutApplication(); field != "" {
-		t.Fatalf("drilltest.Start does not support Spec.%s. Leave it unset, or use drilltest.Run", field)
-	}
+	spec = drillspec.ForApplicationTest(spec)
 	s := newSession(t)
 	c := &Cluster{t: s.t, session: s, keys: spec.Keys}
 	s.must(func(ctx context.Context) error {
-		d, err := s.open(ctx, drillspec.ForApplicationTest(spec), drill.KeepNone)
+		d, err := s.open(ctx, spec, drill.KeepNone)
 		if err != nil {
 			return err
 		}
@@ -59,10 +58,26 @@ func Start(t testing.TB, spec drill.Spec) *Cluster {
 		c.cluster = cluster.(fixture)
 		c.cluster.SetTitle(t.Name())
 		c.root = d.Root()
-		s.conclude = func(ctx context.Context) error { return errors.Join(c.conclude(ctx), d.Close(ctx)) }
+		s.conclude = func(ctx context.Context) error {
+			c.warnOfUnusedWorkload(spec)
+			return errors.Join(c.conclude(ctx), d.Close(ctx))
+		}
 		return nil
 	})
 	return c
+}
+
+// warnOfUnusedWorkload logs the warnings that apply only if the test has ended without StartWorkload. The drill has logged the others.
+func (c *Cluster) warnOfUnusedWorkload(spec drill.Spec) {
+	if c.loaded {
+		return
+	}
+	logged := drillspec.Warnings(drillspec.WithWorkload(spec))
+	for _, warning := range drillspec.Warnings(spec) {
+		if !slices.Contains(logged, warning) {
+			c.session.print("warning: " + warning)
+		}
+	}
 }
 
 // Config returns the configuration for a client. It stays valid across restarts and restores. With Spec.Auth, it logs in as root with a

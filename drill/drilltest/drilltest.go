@@ -38,6 +38,9 @@
 // The steps are logged as they start. To see them, use go test -v, or ginkgo -v for a spec. A failed test keeps its run directory, with the
 // report and the evidence, and logs the path. A passed test leaves nothing behind, unless go test runs with -artifacts.
 //
+// The package keeps go test from caching the result, because the go command does not notice when an etcd build changes. To be certain, pass
+// -count=1.
+//
 // Under Ginkgo, a Spec.Seed of 0 is derived from the suite's --seed.
 //
 // As for the etcd-drill command, the environment variables ETCD_DRILL_RUNTIME and ETCD_DRILL_ETCD select the runtime and the etcd version.
@@ -105,7 +108,7 @@ func Open(t testing.TB, spec drill.Spec) (d *drill.Drill) {
 	t.Helper()
 	s := newSession(t)
 	s.must(func(ctx context.Context) (err error) {
-		d, err = s.open(ctx, spec, drill.KeepFailed)
+		d, err = s.open(ctx, drillspec.ForPhases(spec), drill.KeepFailed)
 		return err
 	})
 	return d
@@ -125,19 +128,23 @@ func (s *session) open(ctx context.Context, spec drill.Spec, keep drill.Keep) (*
 
 // setUp opens the runtime for the rest of the test. It returns the spec, completed from the environment, and the options of a new run.
 func (s *session) setUp(ctx context.Context, spec drill.Spec) (drill.Spec, drill.Options, error) {
+	preventCaching(testDir)
 	stateDir, stateErr := userdir.State()
 	etcd, intermediateEtcd, restoreEtcd, err := drillspec.ParseBuilds(os.Getenv("ETCD_DRILL_ETCD"), release.Parse)
 	if err := errors.Join(stateErr, err, os.Setenv(initdir.Variable, testDir)); err != nil {
 		return spec, drill.Options{}, err
 	}
-	if spec.Etcd == "" && spec.RestoreEtcd == "" {
+	if current := spec.Current(); current.Etcd == "" && current.RestoreEtcd == "" {
 		spec.IntermediateEtcd = cmp.Or(spec.IntermediateEtcd, intermediateEtcd)
 		spec.RestoreEtcd = restoreEtcd
 	}
 	if spec.Seed == 0 && s.ginkgo != nil {
 		spec.Seed = specSeed(s.ginkgo.RandomSeed(), s.t.Name())
 	}
-	runtime, err := s.openRuntime(ctx, spec, etcd, stateDir)
+	if err := spec.Check(); err != nil {
+		return spec, drill.Options{}, err
+	}
+	runtime, err := s.openRuntime(ctx, drillspec.Resolved(spec), etcd, stateDir)
 	if err != nil {
 		return spec, drill.Options{}, err
 	}

@@ -6,6 +6,9 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
+// EventWarning is logged for each part of a Go caller's request that has no effect.
+const EventWarning EventName = "warning"
+
 // Activity returns the progress line for the work that follows an event. It returns "" if the event does not start any lengthy work.
 func Activity(e Event) string {
 	if e.Name == EventPlanned {
@@ -23,6 +26,7 @@ func Activity(e Event) string {
 	}
 	text := map[EventName]string{
 		EventOpened:           "preparing etcd",
+		EventWarning:          "warning: %s",
 		EventSwept:            "%s",
 		EventPrepared:         "using %s",
 		EventStarting:         "starting %s",

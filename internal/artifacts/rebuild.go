@@ -27,6 +27,14 @@ func (f Folder) rebuildReport(ev verify.Evidence) report.Report {
 		Assumed:       []string{},
 	}
 	f.copyManifest(&r)
+	events, _ := ReadEvents(f.Events()) // without the log, the recovery time is unknown
+	var warnings []string
+	for _, event := range events {
+		if event.Name == EventWarning {
+			warnings = append(warnings, event.Text)
+		}
+	}
+	r = report.WithSpecWarnings(r, warnings)
 	if ev.Witness != verify.BySource && ev.Runbook == nil {
 		r.StoredKind = report.KindRehearsal
 	}
@@ -42,7 +50,6 @@ func (f Folder) rebuildReport(ev verify.Evidence) report.Report {
 		r.Spec.Members = before
 		r.Spec.RestoreMembers = ev.Members
 	}
-	events, _ := ReadEvents(f.Events()) // without the log, the recovery time is unknown
 	// A test may have injected several faults. The evidence describes one of them.
 	i := slices.IndexFunc(events, func(e Event) bool { return e.Name == EventSignalled && e.At.Equal(ev.Outage.SignalAt) })
 	if i >= 0 && ev.Outage.QuorumLost {

@@ -59,7 +59,7 @@ func (f Folder) newJudgement(verdict verify.Verdict, ev storedEvidence) (Judgeme
 		Older:      ev.Format < thirdFormat,
 		newOutcome: verdict.Outcome,
 	}
-	switch err := ReadJSON(f.report(), &result.Report); {
+	switch err := ReadJSON(f.report(), report.Into(&result.Report)); {
 	case errors.Is(err, fs.ErrNotExist):
 		result.Report = f.rebuildReport(ev.Evidence)
 	case err != nil:

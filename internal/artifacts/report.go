@@ -78,7 +78,7 @@ func (f Folder) WriteReport(r report.Report) error {
 func (f Folder) writeReport(r report.Report) error {
 	var stored report.Report
 	writeJSON := func(w io.Writer) error { return report.WriteJSON(w, r) }
-	if err := errors.Join(writeAtomically(f.report(), writeJSON), ReadJSON(f.report(), &stored)); err != nil {
+	if err := errors.Join(writeAtomically(f.report(), writeJSON), ReadJSON(f.report(), report.Into(&stored))); err != nil {
 		return err
 	}
 	writeJUnit := func(w io.Writer) error { return report.WriteJUnit(w, stored) }

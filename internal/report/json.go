@@ -53,8 +53,9 @@ func (r Report) MarshalJSON() ([]byte, error) {
 	}
 	return marshal(struct {
 		fields
-		PassedWithoutRestore bool `json:"passedWithoutRestore,omitempty"`
-	}{fields(r), r.PassedWithoutRestore()})
+		PassedWithoutRestore bool     `json:"passedWithoutRestore,omitempty"`
+		SpecWarnings         []string `json:"specWarnings,omitempty"`
+	}{fields(r), r.PassedWithoutRestore(), r.specWarnings})
 }
 
 // MarshalJSON implements json.Marshaler. Required arrays are empty instead of null.
@@ -107,7 +108,7 @@ var ErrSchema = errors.New("unknown schema version")
 // Read reads a report in its JSON form and ignores unknown fields. If the schema version is unsupported, the error wraps ErrSchema.
 func Read(r io.Reader) (Report, error) {
 	var out Report
-	if err := json.NewDecoder(r).Decode(&out); err != nil {
+	if err := json.NewDecoder(r).Decode(Into(&out)); err != nil {
 		return Report{}, fmt.Errorf("read report: %w", err)
 	}
 	if out.SchemaVersion != SchemaVersion {

@@ -130,7 +130,7 @@ func TestEveryFieldHasAStableName(t *testing.T) {
 		typ := reflect.TypeOf(value)
 		for i := range typ.NumField() {
 			name, _, _ := strings.Cut(typ.Field(i).Tag.Get("json"), ",")
-			if name == "" || strings.ToLower(name[:1]) != name[:1] {
+			if typ.Field(i).IsExported() && (name == "" || strings.ToLower(name[:1]) != name[:1]) {
 				t.Errorf("%s.%s has the JSON name %q, want one that starts in lowercase", typ.Name(), typ.Field(i).Name, name)
 			}
 		}

@@ -27,43 +27,15 @@ func (s Spec) checkApp() error {
 	restoresEarlierSnapshot := s.Source == recovery.SavedSnapshot && s.Backup == Before &&
 		(s.RouteOrDefault() == recovery.RouteRestore || s.Route == recovery.RouteReplay)
 	hasSteps := s.Scenario != ""
-	s.Scenario = "" // unlike a Go test, a script can follow one
 	switch {
 	case s.App.Timeout <= 0:
 		return fmt.Errorf("invalid App.Timeout %s: must be greater than 0", s.App.Timeout)
 	case s.App.Settle < 0:
 		return fmt.Errorf("invalid App.Settle %s: must not be negative", s.App.Settle)
-	case s.FieldWithoutApplication() != "":
-		return fmt.Errorf("an application cannot be combined with Spec.%s", s.FieldWithoutApplication())
 	case !hasSteps && !restoresEarlierSnapshot && s.Route != recovery.RouteRestart:
 		return errors.New("an application can be tested only with an earlier snapshot, a replay or a restart")
 	}
 	return nil
-}
-
-// FieldWithoutApplication returns the name of a field that is set although a drill with an application cannot honor it, or "".
-func (s Spec) FieldWithoutApplication() string {
-	switch {
-	case s.UserBackup != nil || s.Own != nil:
-		return "UserBackup"
-	case s.Kubernetes != nil:
-		return "Kubernetes"
-	case s.Scenario != "":
-		return "Scenario"
-	case s.Runbook != "":
-		return "Runbook"
-	case s.Interrupt != "":
-		return "Interrupt"
-	case s.History != "":
-		return "History"
-	case s.During != AnyMoment:
-		return "During"
-	case s.Workload != Writes:
-		return "Workload"
-	case s.RestoreMembers != 0 && s.RestoreMembers != s.Members:
-		return "RestoreMembers"
-	}
-	return ""
 }
 
 // requiredForApplication adapts the checks that all workflows share to a run with an application. The run adds those of the recovery

@@ -64,9 +64,6 @@ func (s Spec) checkIntermediateEtcd() error {
 		return nil
 	case s.RestoreEtcd == "" || slices.Contains(strings.Split(s.IntermediateEtcd, ","), ""):
 		return errors.New("IntermediateEtcd must list the builds between Etcd and RestoreEtcd, separated by commas")
-	case s.Scenario == "" && !s.takesSteps:
-		return errors.New("more than two etcd builds need a scenario that upgrades. Specify one build, or two for the original and " +
-			"the restored cluster")
 	}
 	return nil
 }
@@ -74,7 +71,7 @@ func (s Spec) checkIntermediateEtcd() error {
 // MayUpgrade reports whether the spec's scenario has an upgrade, or whether its steps come from a test and are not known yet.
 func MayUpgrade(s Spec) bool {
 	parsed, _ := ParseScenario(s) // Check reports the error
-	return s.takesSteps || slices.ContainsFunc(parsed.Steps, isUpgrade)
+	return s.takesSteps() || slices.ContainsFunc(parsed.Steps, isUpgrade)
 }
 
 // LikelySuccessors returns the names of the members that a test can add by upgrading its cluster to each build and back, by replacement.

@@ -46,10 +46,6 @@ func (s Spec) checkCrashPoint() error {
 		return fmt.Errorf("--interrupt %s requires that the other members keep quorum; use --members 3 or more", s.Interrupt)
 	case s.Members == 2:
 		return fmt.Errorf("--interrupt %s does not support two members; use --members 1, or 3 or more", s.Interrupt)
-	case s.Runbook != "" || s.OldData || s.Kubernetes != nil || s.UserBackup != nil:
-		return fmt.Errorf("--interrupt %s cannot be combined with --runbook, --old-data or --kubernetes; use --interrupt restore", s.Interrupt)
-	case s.History != "" || s.Survivors != "" || s.Workload != Writes || s.During != AnyMoment:
-		return fmt.Errorf("--interrupt %s cannot be combined with --history, --survivors, --load or --during", s.Interrupt)
 	case s.InterruptAt == "":
 		return errors.New(`--interrupt-at is empty; specify a file operation, or "end"`)
 	}

@@ -85,6 +85,14 @@ func Disasters() []Disaster {
 
 // FindDisaster returns the disaster with the given name, or an error wrapping ErrUsage.
 func FindDisaster(name string) (Disaster, error) {
+	d, err := findDisaster(name)
+	if err != nil {
+		return d, fmt.Errorf("%w: %w", ErrUsage, err)
+	}
+	return d, nil
+}
+
+func findDisaster(name string) (Disaster, error) {
 	var names []string
 	for _, d := range Disasters() {
 		if d.Name == name {
@@ -92,7 +100,7 @@ func FindDisaster(name string) (Disaster, error) {
 		}
 		names = append(names, d.Name)
 	}
-	return Disaster{}, fmt.Errorf("%w: unknown disaster %q; choose one of %s", ErrUsage, name, strings.Join(names, ", "))
+	return Disaster{}, fmt.Errorf("unknown disaster %q; choose one of %s", name, strings.Join(names, ", "))
 }
 
 // In returns a copy of s with the disaster applied.
@@ -104,6 +112,34 @@ func (d Disaster) In(s Spec) Spec {
 	s.During = d.During
 	s.RestoreMembers = d.RestoreMembers
 	return s
+}
+
+// withDisaster returns the spec with its disaster's values in the fields that are at their defaults.
+func (s Spec) withDisaster() Spec {
+	d, err := findDisaster(s.Disaster)
+	if err != nil { // the spec has none, or Check reports the error
+		return s
+	}
+	filled := d.In(s)
+	for _, f := range fields() {
+		if f.isSet(s) {
+			f.in(&filled).Set(f.in(&s))
+		}
+	}
+	filled.RestoreMembers = cmp.Or(s.RestoreMembers, d.RestoreMembers) // even the cluster's own size is a choice
+	return filled
+}
+
+// checkDisaster rejects a disaster that is unknown, or that cannot be tested with the spec's commands.
+func (s Spec) checkDisaster() error {
+	if s.Disaster == "" || s.UserBackup != nil {
+		return nil
+	}
+	d, err := findDisaster(s.Disaster)
+	if reason := d.Skip(s); reason != "" {
+		return fmt.Errorf("the disaster %s %s", d.Name, reason)
+	}
+	return err
 }
 
 // Variation returns the variation of the spec's disaster, or NoVariation if the spec has no disaster.

@@ -77,19 +77,3 @@ func (s Spec) checkSurvivors() error {
 	}
 	return nil
 }
-
-// checkBuiltInOnly rejects the options that only the default workflow implements.
-func (s Spec) checkBuiltInOnly() error {
-	changesDisaster := s.History != "" || s.Survivors == Killed
-	changesCluster := s.Workload == Idle || s.EtcdFlags != ""
-	if s.isOtherWorkflow() && (changesDisaster || changesCluster) {
-		return errors.New("--history, --survivors, --etcd-flag and --load idle cannot be combined with --runbook, --kubernetes, " +
-			"or --interrupt restore or runbook")
-	}
-	return nil
-}
-
-// isOtherWorkflow reports whether the spec tests something other than etcd's recovery, such as the user's script or backup.
-func (s Spec) isOtherWorkflow() bool {
-	return s.Runbook != "" || s.Interrupt.IsProcedure() || s.Kubernetes != nil || s.UserBackup != nil
-}

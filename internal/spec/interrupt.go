@@ -33,12 +33,6 @@ func CheckInterruption(i Interruption) error {
 // checkInterrupt rejects options that cannot be combined with --interrupt.
 func (s Spec) checkInterrupt() error {
 	switch {
-	case s.Interrupt == "" && s.OldData:
-		return errors.New("--old-data requires --interrupt; in other rehearsals, --fault determines which data the members keep")
-	case CheckInterruption(s.Interrupt) != nil:
-		return CheckInterruption(s.Interrupt)
-	case s.InterruptAt != "" && !s.Interrupt.IsOperation():
-		return errors.New("--interrupt-at requires --interrupt with one of " + strings.Join(Operations(), ", "))
 	case s.Interrupt == "":
 	case s.Fault != "kill" && s.Fault != "lose-power":
 		return fmt.Errorf("--interrupt requires --fault kill or lose-power, not %s", s.Fault)
@@ -52,14 +46,8 @@ func (s Spec) checkInterrupt() error {
 			"use --recovery snapshot, db or force-new-cluster, or --interrupt %s", s.Interrupt, InterruptJoin)
 	case s.RouteOrDefault() != recovery.RouteRestore && s.Interrupt == InterruptRunbook:
 		return errors.New("--interrupt runbook requires a recovery method that restores every member; use --recovery snapshot or db")
-	case s.TLS || s.Auth || s.RestoreMembers > 0:
-		return fmt.Errorf("--interrupt %s cannot be combined with --tls, --auth or --restore-members", s.Interrupt)
-	case s.SeparateWAL && s.Runbook == "":
-		return errors.New("--interrupt supports --separate-wal only for your own script; specify the script with --runbook")
 	case s.OldData && s.Runbook == "" && s.Interrupt == InterruptRestore:
 		return errors.New("--old-data requires a procedure that replaces existing data; use --runbook or --interrupt runbook")
-	case s.BackupCommand != "":
-		return errors.New("--interrupt cannot be combined with --backup-command, because it takes its own backup; omit --backup-command")
 	case s.Runbook != "" && s.Interrupt != InterruptRestore:
 		return errors.New("--runbook cannot be combined with --interrupt runbook; use --interrupt restore")
 	}

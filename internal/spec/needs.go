@@ -11,7 +11,7 @@ import (
 func Needs(specs ...Spec) func(harness.Abilities) error {
 	return func(abilities harness.Abilities) error {
 		for _, s := range specs {
-			if err := unable(s, abilities); err != nil {
+			if err := unable(Resolved(s), abilities); err != nil {
 				return err
 			}
 		}

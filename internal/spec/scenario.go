@@ -36,20 +36,11 @@ func InScenarioFile(s Spec, err error) error {
 	return fmt.Errorf("%s: %w", s.ScenarioFile, err)
 }
 
-// checkScenario rejects a scenario with an impossible step, and the fields that its steps replace.
+// checkScenario rejects a scenario with an impossible step.
 func (s Spec) checkScenario() error {
-	isOtherWorkflow := s.UserBackup != nil || s.Kubernetes != nil || s.Runbook != "" || s.Interrupt != ""
-	hasOwnDisaster := s.History != "" || s.During != AnyMoment || s.Survivors == Killed || s.Quiet != 0
-	hasOwnRecovery := s.Route != "" || s.RestoreMembers != 0 || s.BumpRevision != 0
-	if isOtherWorkflow || hasOwnDisaster || hasOwnRecovery {
-		return errors.New("a scenario's steps describe the disaster and the recovery, so only the cluster and the workload can be specified")
-	}
 	parsed, err := ParseScenario(s)
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
-	case s.Workload == Idle:
-		return InScenarioFile(s, errors.New("a scenario's workload cannot be idle"))
 	}
 	if err := s.checkBuildsAreUsed(parsed.Steps); err != nil {
 		return InScenarioFile(s, err)

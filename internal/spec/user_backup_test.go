@@ -9,10 +9,11 @@ import (
 
 func TestRunbookConflictsWithRestored(t *testing.T) {
 	backup := UserBackup{File: "backup.db", Restored: &fetch.Living{}}
-	if err := backup.check(Spec{Members: 3}); err != nil {
+	if err := Derived(Spec{Members: 3, UserBackup: &backup}).Check(); err != nil {
 		t.Fatal(err)
 	}
-	if err := backup.check(Spec{Members: 3, Runbook: "restore.sh"}); err == nil || !strings.Contains(err.Error(), "--runbook") {
+	err := Derived(Spec{Members: 3, UserBackup: &backup, Runbook: "restore.sh"}).Check()
+	if err == nil || !strings.Contains(err.Error(), "--runbook") {
 		t.Errorf("got %v, want an error about --runbook", err)
 	}
 }

@@ -1,0 +1,22 @@
+package report
+
+import "encoding/json"
+
+// WithSpecWarnings returns the report with warnings about the parts of a Go caller's request that had no effect.
+func WithSpecWarnings(r Report, warnings []string) Report {
+	r.specWarnings = warnings
+	return r
+}
+
+// Into returns a destination for JSON decoders that fills r, including the warnings of WithSpecWarnings.
+func Into(r *Report) json.Unmarshaler { return &destination{report: r} }
+
+type destination struct{ report *Report }
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (d *destination) UnmarshalJSON(document []byte) error {
+	return json.Unmarshal(document, &struct {
+		*Report
+		SpecWarnings *[]string `json:"specWarnings"`
+	}{d.report, &d.report.specWarnings})
+}

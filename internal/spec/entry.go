@@ -1,0 +1,139 @@
+package spec
+
+import (
+	"cmp"
+
+	"github.com/etcd-drill/etcd-drill/recovery"
+)
+
+// entry is a way to run a spec, and a column of the table in fields.go.
+type entry int
+
+const (
+	// The workflows of drill.Rehearse and drilltest.Run, which the spec's fields select.
+	entryRehearsal entry = iota
+	entryCrashPoint
+	entryKubernetes
+	entryApplication
+	entryRunbook
+	entryInterruptedRestore
+	entryInterruptedRunbook
+	entryScenario
+	entryApplicationScenario
+	entryBackup // also drill.Serve and drill.TimeRestore
+	entryBackupWithRunbook
+	entryRestoredCluster
+
+	// The other functions that run a spec. Each records itself in Spec.caller.
+	entryCompare
+	entryOpen
+	entryStart
+	entryStartWorkload
+
+	entryCount
+)
+
+// String returns a phrase that can follow "cannot be used" and "has no effect".
+func (e entry) String() string {
+	return [entryCount]string{
+		entryRehearsal:           "in this rehearsal",
+		entryCrashPoint:          "when a member's operation is interrupted",
+		entryKubernetes:          "in a Kubernetes rehearsal",
+		entryApplication:         "in this rehearsal with an application",
+		entryRunbook:             "with a runbook",
+		entryInterruptedRestore:  "when a built-in recovery is interrupted",
+		entryInterruptedRunbook:  "when a runbook is interrupted",
+		entryScenario:            "with a scenario",
+		entryApplicationScenario: "with a scenario and an application",
+		entryBackup:              "in a backup check",
+		entryBackupWithRunbook:   "in a backup check with a runbook",
+		entryRestoredCluster:     "in the check of a cluster that is already restored",
+		entryCompare:             "in a comparison of recovery methods",
+		entryOpen:                "with Open",
+		entryStart:               "with drilltest.Start",
+		entryStartWorkload:       "with drilltest.Start",
+	}[e]
+}
+
+// entry returns the way in which the spec is run.
+func (s Spec) entry() entry {
+	s.UserBackup = cmp.Or(s.UserBackup, s.Own)
+	switch w := WorkflowOf(s); {
+	case s.caller != entryRehearsal:
+		return s.caller
+	case w == Scenario && s.App != nil:
+		return entryApplicationScenario
+	case w == Scenario:
+		return entryScenario
+	case w == BackupCheck && s.UserBackup.Restored != nil:
+		return entryRestoredCluster
+	case w == BackupCheck && s.Runbook != "":
+		return entryBackupWithRunbook
+	case w == BackupCheck:
+		return entryBackup
+	case w == Application:
+		return entryApplication
+	case w == KubernetesRehearsal:
+		return entryKubernetes
+	case w == CrashPoint:
+		return entryCrashPoint
+	case w == InterruptionTest && s.Runbook != "":
+		return entryInterruptedRunbook
+	case w == InterruptionTest:
+		return entryInterruptedRestore
+	case w == RunbookTest:
+		return entryRunbook
+	}
+	return entryRehearsal
+}
+
+// ForPhases returns the spec of a drill whose caller runs the phases. It leaves a result of ForApplicationTest unchanged.
+func ForPhases(s Spec) Spec {
+	s.caller = cmp.Or(s.caller, entryOpen)
+	return s
+}
+
+// ForComparison returns the spec of a comparison of recovery methods.
+func ForComparison(s Spec) Spec {
+	s.caller = entryCompare
+	return s
+}
+
+// Derived marks a spec that etcd-drill has built itself, for example from flags. The user has not chosen its fields, so it has no Warnings.
+// Its builder has already applied the settings of its scenario.
+func Derived(s Spec) Spec {
+	s.isDerived = true
+	return s
+}
+
+// Resolved returns the spec that really runs: without deprecated fields, with its disaster applied, and with the values that its entry
+// point always uses.
+func Resolved(s Spec) Spec {
+	s = s.Current()
+	s.UserBackup = cmp.Or(s.UserBackup, s.Own)
+	switch s.entry() {
+	case entryRunbook, entryInterruptedRunbook:
+		return s.withDisaster().withEarlierSnapshot()
+	case entryKubernetes, entryCompare:
+		return s.withEarlierSnapshot()
+	case entryBackupWithRunbook:
+		s.BackupCommand = ""
+		return s
+	case entryStart:
+		s.Keys = 1 // no workload runs, so it needs no room
+		fallthrough
+	case entryStartWorkload:
+		s.App = nil
+		return s.withEarlierSnapshot() // it allows every step
+	default:
+		return s
+	}
+}
+
+// withEarlierSnapshot returns a spec that restores a snapshot from before the fault.
+func (s Spec) withEarlierSnapshot() Spec {
+	s.Route = ""
+	s.Source = recovery.SavedSnapshot
+	s.Backup = Before
+	return s
+}
