@@ -51,7 +51,25 @@ func (w workloadClients) beforeAction(ctx context.Context, step scenario.Step) e
 	if step.Disrupts() && e.history.resumeWriters != nil {
 		e.step().Unobserved = !e.step().Final
 	}
+	if w.interruptsWrites(step) {
+		e.history.workload.running.StartBurst(ctx)
+	}
 	return nil
+}
+
+// interruptsWrites reports whether every worker should be writing during an elementary step. That is the case if the step costs quorum,
+// unless a target limits the number of lost writes, which further writes would change.
+func (w workloadClients) interruptsWrites(step scenario.Step) bool {
+	e := w.engine
+	goals := e.drill.opts.Goals
+	limitsLostWrites := goals.MaxLost != nil || goals.RPO != nil && *goals.RPO == 0
+	canWrite := e.history.workload != nil && e.state.Quorum() != scenario.Lost
+	if limitsLostWrites || !canWrite || step.EndsHistory() {
+		return false
+	}
+	after := e.state.Clone()
+	after.Apply(step)
+	return after.Quorum() == scenario.Lost
 }
 
 func (w workloadClients) actions(ctx context.Context, step scenario.Step, before *scenario.State) actions {
@@ -99,6 +117,9 @@ func (w workloadClients) followMembers() {
 }
 
 func (w workloadClients) afterAction(ctx context.Context, step scenario.Step, _ *scenario.State, _ []string) error {
+	if workload := w.engine.history.workload; workload != nil {
+		workload.running.EndBurst()
+	}
 	return w.engine.checkMemberLists(ctx, step)
 }
 

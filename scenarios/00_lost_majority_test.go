@@ -43,6 +43,7 @@ var _ = Describe("a cluster that has lost its majority", Label("etcd", "disaster
 
 			Expect(etcd).To(HaveIntactKeyspace())
 			Expect(etcd).To(HaveFreshClusterID())
+			Expect(etcd.Report().Verdict.Tally.Unknown).To(BeNumerically(">", 0), "the fault should interrupt writes")
 			plan := etcd.Finish().Plan
 			Expect(plan.Commands).NotTo(ContainElement(ContainSubstring("--skip-hash-check")))
 			Expect(plan.HashChecked).To(BeTrue())
@@ -64,6 +65,7 @@ var _ = Describe("a cluster that has lost its majority", Label("etcd", "disaster
 
 			Expect(etcd).To(HaveIntactKeyspace())
 			Expect(etcd).To(HaveFreshClusterID())
+			Expect(etcd.Report().Verdict.Tally.Unknown).To(BeNumerically(">", 0), "the fault should interrupt writes")
 			plan := etcd.Finish().Plan
 			Expect(plan.Commands).To(ContainElement(ContainSubstring("--skip-hash-check")))
 			Expect(plan.HashChecked).To(BeFalse())

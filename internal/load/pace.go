@@ -22,6 +22,7 @@ type pace struct {
 
 	mu      sync.Mutex
 	demands paceDemands
+	burst   burst
 	changed chan struct{}   // closed when the demands change; nil if no worker waits
 	pausing chan struct{}   // closed when a pause begins; nil if nobody waits for one
 	paused  []ledger.Period // the last one has no end during a pause
@@ -69,13 +70,18 @@ func (p *pace) demand(count *int) (withdraw func()) {
 		case wasPaused && !isPaused:
 			p.paused[len(p.paused)-1].To = time.Now().UTC()
 		}
-		if p.changed != nil {
-			close(p.changed)
-			p.changed = nil
-		}
+		p.wakeWorkers()
 	}
 	add(1)
 	return sync.OnceFunc(func() { add(-1) })
+}
+
+// wakeWorkers makes the waiting workers look at the demands again. The caller must hold p.mu.
+func (p *pace) wakeWorkers() {
+	if p.changed != nil {
+		close(p.changed)
+		p.changed = nil
+	}
 }
 
 // begin waits until a worker may write, which under a throttle is at the given time. It returns false if ctx is done first. Otherwise, the
@@ -83,8 +89,9 @@ func (p *pace) demand(count *int) (withdraw func()) {
 func (p *pace) begin(ctx context.Context, due time.Time) bool {
 	for {
 		p.mu.Lock()
-		isThrottled := p.demands.throttles > 0 && p.demands.rushes == 0 && time.Now().Before(due)
+		isThrottled := p.demands.throttles > 0 && p.demands.rushes == 0 && p.burst.left == 0 && time.Now().Before(due)
 		if p.demands.pauses == 0 && !isThrottled {
+			p.burst.spend()
 			p.writing.RLock()
 			p.mu.Unlock()
 			return true
