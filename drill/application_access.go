@@ -12,23 +12,27 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/act/application"
-	"github.com/etcd-drill/etcd-drill/internal/collect"
 	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
 // appClients connects the user's application to a drill's clusters, and remembers what it has written. A drill with an application changes
 // no key and adds no revision, because that could hide the application's bugs.
 type appClients struct {
-	drill      *Drill
-	relay      *application.Relay
-	endpoints  []string          // of the original members
-	variables  map[string]string // a script's environment, with the paths of the TLS files; nil until they are written
-	admittedAt time.Time         // when the application could reach the cluster again
+	drill       *Drill
+	relay       *application.Relay
+	endpoints   []string          // of the original members
+	variables   map[string]string // a script's environment, with the paths of the TLS files; nil until they are written
+	admittedAt  time.Time         // when the application could reach the cluster again
+	gaveAddress bool              // a test has asked how to reach a member
 
-	before  *application.Keys // just before the last fault; nil if there has been none since the last recovery
-	started int64             // the revision at which the cluster started, or was last verified
-	highest int64             // the highest revision that any cluster was seen to have
-	written bool              // the application was seen to have written something
+	before *verify.KeyReading // just before the last fault; nil if there has been none since the last recovery
+	last   *verify.KeyReading // the latest reading; nil if there has been none since a recovery that may lose writes
+	kept   []verify.KeptKeys  // the comparisons of the readings since the last verification
+
+	started int64 // the revision at which the cluster started, or was last verified
+	highest int64 // the highest revision that any cluster was seen to have
+	written bool  // the application was seen to have written something
 
 	revisions report.Revisions // around the recovery that was last judged
 }
@@ -86,6 +90,7 @@ func (a *appClients) Access() (endpoints []string, config *tls.Config, err error
 	if err := a.checkRuntime(); err != nil {
 		return nil, nil, err
 	}
+	a.gaveAddress = true
 	access, err := a.drill.externalAccess()
 	return append(endpoints, a.endpoints...), access.TLS, err
 }
@@ -100,6 +105,7 @@ func (a *appClients) Endpoint(member string) (string, error) {
 		return "", fmt.Errorf("%w: the cluster has had no member %q, or a successor has taken over its URL. It started with m1 to m%d",
 			ErrUsage, member, len(a.endpoints))
 	}
+	a.gaveAddress = true
 	return endpoint, nil
 }
 
@@ -132,31 +138,6 @@ func (a *appClients) Disconnect(members []string) error {
 	}
 	a.relay.Disconnect(members)
 	return nil
-}
-
-// readKeys reads the application's keys through a member that has quorum.
-func (a *appClients) readKeys(ctx context.Context, m *harness.Member) (application.Keys, error) {
-	client, err := collect.Dial(ctx, m, harness.Patient)
-	if err != nil {
-		return application.Keys{}, err
-	}
-	defer client.Close() //nolint:errcheck // the client is only used for reads
-	keys, err := application.ReadKeys(ctx, client, collect.Request(m, "keys"), a.drill.digestKey)
-	if err != nil {
-		return keys, fmt.Errorf("read the application's keys: %w", err)
-	}
-	a.highest = max(a.highest, keys.Revision)
-	a.written = a.written || keys.Revision > a.started
-	return keys, nil
-}
-
-// noteKeys remembers the keys with which the next recovery is compared. Call it before a fault.
-func (a *appClients) noteKeys(ctx context.Context, m *harness.Member) error {
-	keys, err := a.readKeys(collecting(ctx, "keys before the fault"), m)
-	if err == nil {
-		a.before = &keys
-	}
-	return err
 }
 
 // checkLogin returns an error if the application has enabled authentication, which locks the drill's own clients out. Any other problem is

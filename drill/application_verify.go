@@ -12,6 +12,7 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/act/application"
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/collect"
 	"github.com/etcd-drill/etcd-drill/internal/report"
@@ -40,6 +41,7 @@ func (a *appClients) verifyRestored(ctx context.Context, s *runState, startedAt 
 	evidence := d.outageRestoreEvidence(rec)
 	evidence.Witness = verify.ByApplication
 	evidence.LastRevision = a.highest
+	evidence.KeptKeys = a.kept
 	if rec.kept != (keptWrites{}) {
 		evidence.LastRevision = a.lastRevision() // an earlier cluster may have had higher ones
 		evidence.Required = evidence.Required.With(verify.CheckRevision)
@@ -94,14 +96,6 @@ func (s *runState) awaitFence() error {
 	return s.updateVerdict(s.fencing())
 }
 
-// lastRevision returns a revision that the current cluster is known to have committed.
-func (a *appClients) lastRevision() int64 {
-	if a.before == nil {
-		return a.started
-	}
-	return a.before.Revision
-}
-
 // verifyHealed is like verifyRestored for a cluster that continues under its old ID. It compares the members with each other.
 func (a *appClients) verifyHealed(ctx context.Context, s *runState, healed Healed) (report.LeasedKeys, error) {
 	d := s.drill
@@ -133,6 +127,12 @@ func (a *appClients) healedEvidence(ctx context.Context, d *Drill, healed Healed
 	}
 	evidence.Witness = verify.ByApplication
 	evidence.LastRevision = a.lastRevision()
+	if evidence.Demands.NoLoss {
+		if err := a.followKeys(collecting(ctx, "members"), healed.Cluster.Members()[0]); err != nil {
+			return evidence, fmt.Errorf("collect evidence: %w", err)
+		}
+	}
+	evidence.KeptKeys = a.kept
 	err = a.readHealed(ctx, d, healed.Cluster, &evidence)
 	return evidence, err
 }
@@ -163,10 +163,14 @@ func (a *appClients) compareWithBefore(s *runState, evidence verify.Evidence, is
 	d := s.drill
 	if isIntact && a.before != nil {
 		recovered := d.folder.Keyspace(cmp.Or(evidence.Reference(), artifacts.BackupName))
-		leased, err = a.before.CompareLeased(recovered, evidence.Demands.NoLoss)
+		leased, err = application.CompareLeased(*a.before, recovered, evidence.Demands.NoLoss)
 	}
 	a.noteRevisions(s, evidence.Canary.Revision)
 	a.before = nil
+	a.kept = nil
+	if evidence.Source != nil || !evidence.Demands.NoLoss {
+		a.last = nil
+	}
 	a.started = evidence.Canary.Revision
 	return leased, err
 }

@@ -24,6 +24,7 @@ type savedSnapshot struct {
 	source    recovery.Source
 	member    *harness.Member
 	requested time.Time // precedes the request
+	revision  int64     // that of the member before the request
 	// unavailable is the reason why the build's etcdctl could not save it, or empty if it did.
 	unavailable string
 }
@@ -155,7 +156,12 @@ func (d *Drill) readBackupTools(ctx context.Context, backup recovery.Source) (*v
 	if err != nil {
 		return nil, err
 	}
-	tools := &verify.BackupTools{Unavailable: saved.unavailable}
+	tools := &verify.BackupTools{
+		Revision:       saved.source.RestorePoint,
+		Member:         saved.member.Name(),
+		MemberRevision: saved.revision,
+		Unavailable:    saved.unavailable,
+	}
 	if saved.unavailable == "" {
 		tools.Save = backuptool.SaveCommand
 	}

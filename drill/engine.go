@@ -1,6 +1,7 @@
 package drill
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -52,7 +53,8 @@ type engine struct {
 	rollout  *verify.Rollout       // nil unless steps have changed builds, and the last one has run
 	finished bool
 
-	leftUnrestored bool // an application's test has ended while only a restore could recover the cluster
+	leftUnrestored      bool // an application's test has ended while only a restore could recover the cluster
+	mayHaveOtherWriters bool // a test with the workload has asked how to reach a member
 }
 
 // errJudged stops a scenario whose evidence already shows that it cannot pass.
@@ -126,6 +128,7 @@ func (e *engine) do(ctx context.Context, step scenario.Step) error {
 		position = fmt.Sprintf("step %d (%s)", len(e.story)+1, step)
 	}
 	progress := fmt.Sprintf("step %d, %s", len(e.story)+1, step)
+	previous := e.position
 	return e.narrate(report.ScenarioStep{Line: step.Line, Text: step.String()}, position, progress, func() error {
 		ctx := ctx
 		if !step.EndsHistory() { // a recovery starts members of its own, and watches them
@@ -134,6 +137,9 @@ func (e *engine) do(ctx context.Context, step scenario.Step) error {
 			defer stop()
 		}
 		if err := e.clients.beforeStep(ctx, step); err != nil {
+			if errors.As(err, new(*verify.ViolationError)) { // this step has not changed anything yet
+				e.position = previous
+			}
 			return err
 		}
 		steps, err := e.expand(ctx, step)
@@ -270,11 +276,12 @@ func (e *engine) retract(reason error) error {
 
 // runAll runs elementary steps. After each, it waits for the members that can catch up, and checks that nothing else has gone wrong.
 func (e *engine) runAll(ctx context.Context, steps []scenario.Step) error {
-	startedAt := time.Now()
+	var startedAt time.Time
 	for _, step := range steps {
 		if err := e.clients.beforeAction(ctx, step); err != nil {
 			return err
 		}
+		startedAt = cmp.Or(startedAt, time.Now())
 		if e.endsUnobservedLoss(step) {
 			if err := e.expectNoQuorum(ctx); err != nil {
 				return err
@@ -348,6 +355,7 @@ func (e *engine) conclude(ctx context.Context, runErr error) (verify.Verdict, er
 	d := e.drill
 	evidence := verify.Evidence{Required: d.required, Scenario: &verify.Scenario{LastSteps: []string{}, Finished: e.finished}}
 	evidence.Scenario.LeftUnrestored = e.leftUnrestored
+	evidence.Scenario.AddressGiven = e.mayHaveOtherWriters
 	evidence.Scenario.Rollout = e.rollout
 	evidence.Scenario.Lineage = e.lanes.lineage(e.state)
 	var verdicts []verify.Verdict

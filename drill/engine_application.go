@@ -35,7 +35,10 @@ func (a applicationClients) beforeStep(ctx context.Context, step scenario.Step) 
 		await.Sleep(ctx, flushDelay)
 	}
 	if step.Disrupts() {
-		return a.noteKeys(ctx)
+		return a.checkKeys(ctx, a.app.noteKeys)
+	}
+	if rewritesDatabase := step.Verb == scenario.Compact || step.Verb == scenario.Defragment; rewritesDatabase {
+		return a.checkKeys(ctx, a.app.followKeys)
 	}
 	if responding := e.members(e.state.Responding()); step.Verb == scenario.Backup && len(responding) > 0 {
 		return checkLogin(ctx, responding[0])
@@ -43,17 +46,22 @@ func (a applicationClients) beforeStep(ctx context.Context, step scenario.Step) 
 	return nil
 }
 
-// noteKeys remembers the application's keys, unless the faults in effect may keep the members from serving them.
-func (a applicationClients) noteKeys(ctx context.Context) error {
+// checkKeys returns an error if the application's keys have been damaged since they were last read. It reads them with follow, unless the
+// faults in effect may keep the members from serving them.
+func (a applicationClients) checkKeys(ctx context.Context, follow func(context.Context, *harness.Member) error) error {
 	e := a.engine
-	inSync := e.members(e.state.InSync())
-	if e.state.Quorum() != scenario.Kept || len(inSync) == 0 {
-		return nil
+	switch inSync := e.members(e.state.InSync()); {
+	case e.state.Quorum() == scenario.Kept && len(inSync) > 0:
+		if err := checkLogin(ctx, inSync[0]); err != nil {
+			return err
+		}
+		if err := follow(ctx, inSync[0]); err != nil {
+			return err
+		}
+	case e.state.Quorum() != scenario.Lost:
+		a.app.followKeysIfPossible(ctx, e.members(e.state.Responding()))
 	}
-	if err := checkLogin(ctx, inSync[0]); err != nil {
-		return err
-	}
-	return a.app.noteKeys(ctx, inSync[0])
+	return a.app.checkKept()
 }
 
 func (a applicationClients) beforeAction(ctx context.Context, step scenario.Step) error {

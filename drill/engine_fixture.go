@@ -14,6 +14,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/scenario"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
@@ -29,6 +30,8 @@ type fixture struct {
 	// unobserved is the last step if it injected a fault through Do, and nobody has asked for its effect on quorum yet.
 	unobserved *injection
 	noted      int // the number of steps whose notes TakeNotes has returned
+	// vouchedFor is the last history during which Report has returned the verdict of an earlier one, or nil.
+	vouchedFor *scenarioHistory
 }
 
 var _ application.Fixture[*Outage] = (*fixture)(nil)
@@ -57,6 +60,7 @@ func (f *fixture) Endpoints() map[string]string {
 // Member returns a member of the current cluster.
 func (f *fixture) Member(name string) (*harness.Member, error) {
 	f.awaitFence() // the test may disturb the member
+	f.gaveAddress = true
 	cluster := cmp.Or(f.steps.engine.cluster, f.first)
 	member, err := cluster.Member(name)
 	if err != nil {
@@ -73,16 +77,29 @@ func (f *fixture) awaitFence() {
 	}
 }
 
-// Report describes the steps so far, with the verdict of the last history that has one.
+// Report describes the steps so far, with the verdict of the last history that has one. That verdict does not cover the later steps, so
+// the final verification becomes necessary. If an application's cluster cannot be verified, the verdict says so.
 func (f *fixture) Report() Report {
 	f.awaitFence()
+	e := f.steps.engine
 	soFar := *f.steps
-	for _, h := range f.steps.engine.histories {
+	for _, h := range e.histories {
 		if h.verdict.Outcome != "" {
 			soFar.verdict = h.verdict
 		}
 	}
+	isStale := soFar.verdict.Outcome != "" && e.history != nil && !e.history.verified
+	if isStale && !f.hasWorkload && f.NeedsRestore() {
+		soFar.verdict = verify.AwaitingRestore(soFar.verdict)
+	} else if isStale {
+		f.vouchedFor = e.history
+	}
 	return soFar.report(nil)
+}
+
+// OwesVerification reports whether the test's result depends on steps that only Finish can verify.
+func (f *fixture) OwesVerification() bool {
+	return f.hasWorkload || f.vouchedFor != nil && !f.vouchedFor.verified
 }
 
 // TakeNotes describes what the steps since the last call have changed for the application.
@@ -277,7 +294,7 @@ func (f *fixture) bumpFor(ctx context.Context, backup recovery.Source) (uint64, 
 			ahead += step.Bump
 		}
 	} else {
-		if err := errors.Join(f.begin(ctx), clients.noteKeys(ctx)); err != nil {
+		if err := errors.Join(f.begin(ctx), clients.checkKeys(ctx, f.noteKeys)); err != nil {
 			return 0, err
 		}
 		ahead = uint64(max(f.highest-backup.LastRecord, 0))
@@ -296,6 +313,7 @@ func (f *fixture) Finish(ctx context.Context, stepErr error) (Report, error) {
 	if stepErr == nil {
 		stepErr = f.steps.engine.finish(ctx)
 	}
+	f.steps.engine.mayHaveOtherWriters = f.hasWorkload && f.gaveAddress
 	return f.drill.execute(ctx, f.steps, stepErr)
 }
 

@@ -99,13 +99,14 @@ func attachedFields() map[string]string {
 // otherFields returns the remaining fields, by type. Each describes the run, reports a problem, or can be zero in a run that passes.
 func otherFields() map[string]string {
 	return map[string]string{
-		"BackupTools":    "Unavailable",
+		"BackupTools":    "Unavailable Revision Member MemberRevision",
+		"KeptKeys":       "Member Revision ReadAt Same Uncompared Missing Changed Unexpected",
 		"SnapshotStatus": "Command Failure Entries",
 		"SnapshotFacts":  "Hash Revision Keys SizeBytes",
 
 		"Evidence": "Format Witness Source Origin Disarmed Demands Runbook Leaderless ReadBy Incidents Incomplete CrashTested " +
-			"CrashTestSkipped Ledgers Scenario ElectionTimeout",
-		"Scenario":       "LastSteps Finished LeftUnrestored Lineage",
+			"CrashTestSkipped Ledgers Scenario ElectionTimeout KeptKeys",
+		"Scenario":       "LastSteps Finished LeftUnrestored AddressGiven Lineage",
 		"Stage":          "Version SawJoin",
 		"Rollout":        "Unused",
 		"VersionReading": "Expected",

@@ -36,9 +36,17 @@ func specSeed(suiteSeed int64, specName string) uint64 {
 	return hash.Sum64()
 }
 
-// hasNodeFinished reports whether Ginkgo has canceled a context because its node has returned, rather than to interrupt the spec. Only the
-// text of the cause tells the two apart (internal/suite.go, runNode).
+// nodeContext returns the SpecContext from which ctx is derived, or ctx if there is none. Gomega finds it by the same key.
+func nodeContext(ctx context.Context) context.Context {
+	if node, ok := ctx.Value("GINKGO_SPEC_CONTEXT").(context.Context); ok {
+		return node
+	}
+	return ctx
+}
+
+// hasNodeFinished reports whether the Ginkgo node to which a context belongs has returned, rather than been interrupted. Only the text of
+// the cause tells the two apart (internal/suite.go, runNode).
 func hasNodeFinished(ctx context.Context) bool {
-	cause := context.Cause(ctx)
+	cause := context.Cause(nodeContext(ctx))
 	return cause != nil && cause.Error() == "spec has finished"
 }

@@ -37,7 +37,9 @@ func runUserSuite(t *testing.T) {
 	ginkgo.Describe("a cluster from BeforeEach", func() {
 		var etcd *drilltest.Cluster
 		ginkgo.BeforeEach(func(ctx ginkgo.SpecContext) {
-			etcd = drilltest.Start(drilltest.WithContext(ctx, ginkgo.GinkgoTB()), spec) // fails in cleanup
+			derived, cancel := context.WithTimeout(ctx, time.Hour)
+			defer cancel()
+			etcd = drilltest.Start(drilltest.WithContext(derived, ginkgo.GinkgoTB()), spec) // fails in cleanup
 		})
 		ginkgo.It("passes", func() {
 			etcd.Restore(etcd.Backup())
@@ -57,6 +59,16 @@ func runUserSuite(t *testing.T) {
 			etcd.StartWorkload()
 			etcd.Do("wipe: all")
 		})
+		ginkgo.It("fails between steps", func() {
+			etcd.StartWorkload()
+			etcd.Do("writes: 1")
+			ginkgo.Fail("for its own reason")
+		})
+		ginkgo.It("is skipped before its restore", func() {
+			etcd.StartWorkload()
+			etcd.Do("wipe: all")
+			ginkgo.Skip("only at night")
+		})
 		ginkgo.It("waits without a context", func() {
 			etcd.StartWorkload()
 			etcd.Do("wait: 1h")
@@ -68,6 +80,15 @@ func runUserSuite(t *testing.T) {
 		etcd.Do("wait: 1h")
 	}, ginkgo.GracePeriod(time.Hour))
 	ginkgo.It("runs without a context", func() { drilltest.Run(ginkgo.GinkgoTB(), drill.DefaultSpec()) })
+	ginkgo.Describe("an ordered container", ginkgo.Ordered, func() {
+		var etcd *drilltest.Cluster
+		ginkgo.BeforeAll(func() {
+			etcd = drilltest.Start(ginkgo.GinkgoTB(), spec)
+			etcd.StartWorkload()
+		})
+		ginkgo.It("loses its data", func() { etcd.Do("wipe: all") })
+		ginkgo.It("skips its last spec", func() { ginkgo.Skip("only at night") })
+	})
 	gomega.RegisterFailHandler(ginkgo.Fail)
 	ginkgo.RunSpecs(t, "user")
 }
@@ -164,4 +185,16 @@ func TestAnInterruptedSpecRemovesItsCluster(t *testing.T) {
 		s.end(1)
 		s.g.Expect(s.failure().Message).To(gomega.ContainSubstring("Interrupted by User"))
 	}
+}
+
+func TestASkipExcusesOnlyItsOwnSpec(t *testing.T) {
+	startUserSuite(t, "is skipped before its restore").end(0)
+	s := startUserSuite(t, "an ordered container.*")
+	s.end(1)
+	s.g.Expect(s.failure().Message).To(gomega.ContainSubstring("did not pass its final verification"))
+}
+
+func TestASpecsOwnFailureIsNotBlamedOnItsLastStep(t *testing.T) {
+	s := startUserSuite(t, "fails between steps")
+	s.g.Expect(s.end(1)).To(gomega.MatchRegexp(`passed .*writes: 1`))
 }

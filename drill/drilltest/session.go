@@ -23,7 +23,7 @@ import (
 //	}, SpecTimeout(5*time.Minute))
 //
 // When Ginkgo interrupts the spec or the spec times out, the running step fails and the cluster is removed. The context of a BeforeEach or
-// BeforeAll node applies only to the steps in that node.
+// BeforeAll node, and any context that is derived from it, applies only to the steps in that node.
 func WithContext(ctx context.Context, t testing.TB) testing.TB { return contextTB{TB: t, ctx: ctx} }
 
 // contextTB is the result of WithContext.
@@ -42,6 +42,7 @@ var errTestEnded = errors.New("the test has ended")
 type session struct {
 	t         testing.TB
 	ginkgo    ginkgoT // nil outside Ginkgo
+	firstTest string  // the name of the test or spec that has started the drill
 	startedAt time.Time
 	runID     string
 	dir       runDir
@@ -51,8 +52,9 @@ type session struct {
 	cancel       context.CancelCauseFunc
 	isExplicit   bool // caller is from WithContext
 
-	abandoned atomic.Bool // the cleanup is waiting for a call that the test has left behind
-	failed    atomic.Bool // a call has failed, perhaps in an earlier spec of an ordered container
+	abandoned atomic.Bool           // the cleanup is waiting for a call that the test has left behind
+	failed    atomic.Bool           // a call has failed, perhaps in an earlier spec of an ordered container
+	ignored   atomic.Pointer[error] // the error of end, if the last spec was skipped
 
 	busy     sync.Mutex                  // held during a call and during the cleanup; guards the following fields
 	conclude func(context.Context) error // closes the drill; nil until it is open
@@ -65,7 +67,7 @@ type session struct {
 // newSession returns a session that is cleaned up when the test ends.
 func newSession(t testing.TB) *session {
 	t.Helper()
-	s := &session{t: t, startedAt: time.Now(), caller: context.Background()}
+	s := &session{t: t, firstTest: t.Name(), startedAt: time.Now(), caller: context.Background()}
 	if wrapper, ok := t.(contextTB); ok {
 		s.t = wrapper.TB
 		s.isExplicit = true
@@ -83,6 +85,7 @@ func newSession(t testing.TB) *session {
 	// Ginkgo abandons a cleanup function that is interrupted. release is registered separately, so that it then waits for end.
 	s.t.Cleanup(s.release)
 	if s.ginkgo != nil {
+		s.ginkgo.DeferCleanup(s.failDespiteSkip)
 		s.ginkgo.DeferCleanup(s.end) // Ginkgo reports the error at the line that has started the drill
 		return s
 	}
@@ -111,9 +114,10 @@ func (s *session) call(do func(context.Context) error) error {
 	defer s.busy.Unlock()
 	interrupt := func() { s.cancel(context.Cause(s.caller)) }
 	switch {
+	case hasNodeFinished(s.caller):
 	case s.caller.Err() == nil:
 		defer context.AfterFunc(s.caller, interrupt)()
-	case s.isExplicit && !hasNodeFinished(s.caller):
+	case s.isExplicit:
 		interrupt()
 	}
 	err := do(s.life)
@@ -141,7 +145,20 @@ func (s *session) end() error {
 	if s.conclude == nil {
 		return nil
 	}
-	return s.conclude(s.life)
+	err := s.conclude(s.life)
+	if err != nil && s.ginkgo != nil && s.t.Skipped() {
+		s.failed.Store(true)
+		s.ignored.Store(&err)
+		return nil
+	}
+	return err
+}
+
+// failDespiteSkip follows end, and reports the error that Ginkgo would have ignored.
+func (s *session) failDespiteSkip(ctx context.Context) {
+	if err := s.ignored.Load(); err != nil {
+		abortSuite(ctx, *err)
+	}
 }
 
 // release follows end. It removes the run directory, unless the test has failed or the user has asked for artifacts.

@@ -43,7 +43,10 @@ func (c *Cluster) Do(step string) (members []string) {
 }
 
 // Report returns the report of the steps so far, without ending the scenario. Until Finish, its verdict covers only the last recovery that
-// was verified. The matchers HaveIntactKeyspace and HaveFreshClusterID call Report.
+// was verified. If steps have followed that recovery, Finish is therefore called when the test ends, also without the workload. If an
+// application's cluster needs a restore, the verdict is inconclusive instead.
+//
+// The matchers HaveIntactKeyspace and HaveFreshClusterID call Report, which changes nothing in the cluster.
 func (c *Cluster) Report() (result drill.Report) {
 	c.t.Helper()
 	c.query("Report", func(context.Context) error {
@@ -94,17 +97,23 @@ func (c *Cluster) conclude(ctx context.Context) error {
 	switch {
 	case c.result != nil:
 		return nil
-	case !c.loaded:
+	case !c.cluster.OwesVerification():
 		result, err := c.cluster.Abandon(ctx)
 		c.result = &result
 		if err != nil {
 			return fmt.Errorf("%w\n%s", err, textOf(result))
 		}
 		return nil
-	case c.t.Failed() || c.t.Skipped():
+	case c.t.Failed() || c.wasSkippedMidway():
 		c.finish(ctx, errTestFailed)
 		c.t.Log(textOf(*c.result))
 		return nil
 	}
 	return c.verify(ctx)
+}
+
+// wasSkippedMidway reports whether the only test that has used the cluster was skipped before a restore that the cluster needs. After any
+// other skip, the cluster is verified, because earlier specs or subtests may have passed with it.
+func (c *Cluster) wasSkippedMidway() bool {
+	return c.t.Skipped() && c.t.Name() == c.session.firstTest && c.cluster.NeedsRestore()
 }

@@ -17,7 +17,8 @@ import (
 // point. Writes after that point may be lost. It matches a drill.Report, or a *drilltest.Cluster after a restore.
 //
 // It fails for a run without a restore or without keys, and if any check has failed or has not run, except for those that
-// HaveFreshClusterID covers.
+// HaveFreshClusterID covers. Steps after the restore are verified when the test ends. Without the workload, it fails at once if they have
+// made another restore necessary.
 func HaveIntactKeyspace() types.GomegaMatcher {
 	return restoreMatcher{name: "HaveIntactKeyspace", claim: "an intact keyspace", objection: objectToKeyspace}
 }
@@ -52,7 +53,7 @@ func reportOf(actual any) (drill.Report, bool) {
 func (m restoreMatcher) reason(result drill.Report) string {
 	switch {
 	case len(report.Restores(result)) == 0:
-		return "no backup was restored"
+		return "no backup was restored. To check a healed or forced cluster, match the Verdict of Finish's report with BeIntact"
 	case result.Verdict.Outcome == "":
 		return "the restored cluster was not verified"
 	}

@@ -35,7 +35,7 @@ func restoresTo(ids ...identity.ClusterID) *report.Scenario {
 }
 
 func TestEachRestoreMatcherJudgesItsOwnEvidence(t *testing.T) {
-	const noRestore = "no backup was restored"
+	const noRestore = "no backup was restored. To check a healed or forced cluster, match the Verdict of Finish's report with BeIntact"
 	for _, c := range []struct {
 		name         string
 		change       func(*drill.Report)

@@ -84,7 +84,7 @@ func (r Report) resultOfLastStep() Result {
 	if r.outcome() == verify.Intact && slices.ContainsFunc(r.Scenario.Steps, isBlamed) {
 		return Passed
 	}
-	if r.Failure == "" && verify.OnlyLeftUnrestored(r.Verdict) { // it concerns the final verification
+	if !r.Scenario.hasFinished() && verify.OnlyUnfinished(r.Verdict) { // that concerns the steps that have not run
 		return Passed
 	}
 	return r.resultWithoutTargets()

@@ -13,7 +13,7 @@ func (r *reference) adjustForApplication() {
 }
 
 // checkRevisionKept checks that a recovery that must keep the application's writes does not end below a revision that the cluster had
-// committed before the fault.
+// committed before the fault, and that the keys at that revision are the same.
 func (j *judge) checkRevisionKept() {
 	if !j.hasApplication() || j.ref == nil || j.ref.unknown() {
 		return
@@ -27,8 +27,10 @@ func (j *judge) checkRevisionKept() {
 		if j.ref.revision < kept {
 			j.findings.fail(CheckRevision, Finding{Kind: Lost, Revision: kept},
 				"the cluster had committed revision %d before the fault, but %s ends at revision %d", kept, j.ref.name(), j.ref.revision)
+			return
 		}
 	}
+	j.checkKeysKept()
 }
 
 // revisionToKeep returns the lowest revision at which the recovered data may end, or 0 if the recovery method may lose any writes.
@@ -40,8 +42,12 @@ func (j *judge) revisionToKeep() int64 {
 }
 
 func (j *judge) revisionClaim() Claim {
-	return j.findings.claim(CheckRevision,
-		fmt.Sprintf("the recovered data ends at revision %d, and had to reach revision %d", j.ref.revision, j.revisionToKeep()))
+	text := fmt.Sprintf("the recovered data ends at revision %d, and had to reach revision %d", j.ref.revision, j.revisionToKeep())
+	if n := len(j.ev.KeptKeys); n > 0 {
+		last := j.ev.KeptKeys[n-1]
+		text += fmt.Sprintf("; %s matched the earlier reading at revision %d", plural(last.Same, "key"), last.Revision)
+	}
+	return j.findings.claim(CheckRevision, text)
 }
 
 // applicationLoss explains why the lost writes of an application cannot be counted, and says what is known instead.

@@ -6,6 +6,10 @@ import "fmt"
 type BackupTools struct {
 	// Save is the command that saved the snapshot. It is empty if etcd-drill's own client did.
 	Save string `json:"save,omitempty"`
+	// Revision is the snapshot's revision, and MemberRevision that of its Member just before the save. Formats before 9 have neither.
+	Revision       int64  `json:"revision,omitempty"`
+	Member         string `json:"member,omitempty"`
+	MemberRevision int64  `json:"memberRevision,omitempty"`
 	// Status is nil if snapshot status did not run.
 	Status *SnapshotStatus `json:"status,omitempty"`
 	// Unavailable is the reason why the runtime or the build cannot run one of the tools, or empty.
@@ -35,11 +39,15 @@ type SnapshotFacts struct {
 	SizeBytes int64  `json:"totalSize"`
 }
 
-// checkBackupTools checks that snapshot status described the snapshot correctly and left it unchanged.
+// checkBackupTools checks that the snapshot was current, and that snapshot status described it correctly and left it unchanged.
 func (j *judge) checkBackupTools() {
 	tools := j.ev.Tools
 	if tools == nil {
 		return
+	}
+	if tools.Revision < tools.MemberRevision { // a member commits its database before it sends it (server/storage/backend, Snapshot)
+		j.findings.fail(CheckPrefix, Finding{Kind: Outdated, Revision: tools.MemberRevision},
+			"the snapshot ends at revision %d, but %s had reached revision %d before the save", tools.Revision, tools.Member, tools.MemberRevision)
 	}
 	if tools.Status != nil {
 		j.checkSnapshotStatus(*tools.Status)

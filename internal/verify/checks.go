@@ -109,7 +109,7 @@ func dataChecks() []checkInfo {
 		{
 			check:    CheckRevision,
 			name:     "no lower revision",
-			question: "Did the cluster keep the revision that it had before the fault?",
+			question: "Did the cluster keep the revision and the keys that it had before the fault?",
 			since:    5,
 			claim:    (*judge).revisionClaim,
 			claimIf:  func(j *judge) bool { return j.hasApplication() && j.revisionToKeep() > 0 && j.ref != nil },

@@ -69,7 +69,7 @@ func (v Verdict) explained(ev Evidence) Verdict {
 	run := ev.externalRecovery()
 	v.Explanation = cmp.Or(
 		run.explainOldData(), run.explainSeparate(ev.Identity.OldCluster, v), ev.Scenario.explainKnownUpgrade(v),
-		v.Explanation, v.explainKnownCrash(), run.explainDown(),
+		ev.Scenario.explainOtherWriter(v), v.Explanation, v.explainKnownCrash(), run.explainDown(),
 		v.explainMemberLists(ev.Incidents), v.explainLostWrites(ev.Runbook != nil), v.explainReusedID(), explainNotServing(ev.Incidents),
 	).afterExit(run)
 	return v

@@ -18,6 +18,8 @@ type Scenario struct {
 	Finished bool `json:"finished"`
 	// LeftUnrestored is set if an application's test has ended, as it may, while only a restore could recover the cluster.
 	LeftUnrestored bool `json:"leftUnrestored,omitempty"`
+	// AddressGiven is set if a Go test with the workload has asked how to reach a member. It serves only to explain a failure.
+	AddressGiven bool `json:"addressGiven,omitempty"`
 	// Rollout is nil unless the scenario has changed the members' builds and reached its end.
 	Rollout *Rollout `json:"rollout,omitempty"`
 	// Lineage has the versions that members have run since the cluster was started or last recovered. It is empty without an upgrade, and
@@ -60,7 +62,7 @@ func CombineHistories(ev Evidence, histories []Verdict) Verdict {
 		v = v.withHistory(history, label, steps[i])
 	}
 	if !ev.Scenario.Finished || len(histories) != len(steps) || len(histories) == 0 {
-		v.Loss.Unknown = "the scenario did not run to its end"
+		v.Loss.Unknown = unfinishedText
 		if ev.Scenario.LeftUnrestored && len(histories) == len(steps) {
 			v.Loss.Unknown = leftUnrestoredText
 		}
@@ -89,6 +91,35 @@ const leftUnrestoredText = "the data was not verified, because the test ended wi
 // OnlyLeftUnrestored reports whether the verdict has no finding other than that an application's test has ended without a restore.
 func OnlyLeftUnrestored(v Verdict) bool {
 	return len(v.Findings) == 1 && v.Findings[0] == Finding{Kind: NoEvidence, Outcome: Inconclusive, Text: leftUnrestoredText}
+}
+
+// unfinishedText is the finding for any other scenario that has ended before its final verification.
+const unfinishedText = "the scenario did not run to its end"
+
+// OnlyUnfinished reports whether the verdict has no finding other than that the scenario has ended before its final verification.
+func OnlyUnfinished(v Verdict) bool {
+	return OnlyLeftUnrestored(v) || len(v.Findings) == 1 && v.Findings[0].Text == unfinishedText
+}
+
+// AwaitingRestore returns an earlier history's verdict as it applies to a cluster that only a restore can recover.
+func AwaitingRestore(v Verdict) Verdict {
+	const text = "too many members have lost their data since the last verification, so the cluster needs a restore"
+	return v.prepend(Finding{Kind: NoEvidence, Outcome: Inconclusive, Text: text})
+}
+
+// explainOtherWriter explains data that the workload did not write, if the test may have written it. s may be nil.
+func (s *Scenario) explainOtherWriter(v Verdict) *Explanation {
+	f, found := v.failure(Phantom, Stray)
+	_, lacksData := v.failure(Missing, Lost, Diverged) // a further client cannot cause these
+	if s == nil || !s.AddressGiven || !found || lacksData {
+		return nil
+	}
+	return &Explanation{
+		Condition:    ConditionChanged,
+		Text:         "the test has asked for the cluster's address, and has probably written to it after StartWorkload: " + f.Text,
+		Next:         "After StartWorkload, only read from the cluster. To write your own keys, omit StartWorkload.",
+		Consequences: []Kind{NoEvidence},
+	}
 }
 
 // lastCrashTest returns what the verdict of the last history shows about its crash test.

@@ -47,6 +47,7 @@ type Fixture[Outage any] interface {
 	Do(ctx context.Context, step string) (members []string, err error)
 	TakeNotes() []string
 	NeedsRestore() bool
+	OwesVerification() bool
 	Finish(ctx context.Context, stepErr error) (report.Report, error)
 	Abandon(ctx context.Context) (report.Report, error)
 }

@@ -1,0 +1,53 @@
+package verify
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/etcd-drill/etcd-drill/internal/ledger"
+)
+
+func readingAt(revision int64, pairs ...ledger.KeyValue) KeyReading {
+	reading := KeyReading{Member: "m1", Revision: revision, Keys: map[ledger.Key]ledger.KeyValue{}}
+	for _, pair := range pairs {
+		reading.Keys[pair.Key] = pair
+	}
+	return reading
+}
+
+func TestReadingsOfAnApplicationsKeys(t *testing.T) {
+	a := ledger.KeyValue{Key: "a", Digest: "1", Mod: 2}
+	b := ledger.KeyValue{Key: "b", Digest: "1", Mod: 3}
+	altered := ledger.KeyValue{Key: "b", Digest: "2", Mod: 3}
+	moving := readingAt(3, a)
+	moving.Moving = true
+	for name, c := range map[string]struct {
+		later        KeyReading
+		want         []Kind
+		isIncomplete bool
+	}{
+		"unchanged":                  {later: readingAt(3, a, b)},
+		"a new key":                  {later: readingAt(4, a, b, ledger.KeyValue{Key: "c", Mod: 4})},
+		"empty":                      {later: readingAt(1), want: []Kind{Lost}},
+		"missing":                    {later: readingAt(3, a), want: []Kind{Missing}},
+		"altered":                    {later: readingAt(3, a, altered), want: []Kind{Changed}},
+		"altered and compacted":      {later: readingAt(9, a, altered), want: []Kind{Changed}},
+		"a different history":        {later: readingAt(9, a, ledger.KeyValue{Key: "c", Mod: 3}), want: []Kind{Phantom}, isIncomplete: true},
+		"overwritten and compacted":  {later: readingAt(9, a, ledger.KeyValue{Key: "b", Mod: 8}), isIncomplete: true},
+		"deleted and compacted":      {later: readingAt(9, a), isIncomplete: true},
+		"deleted during the reading": {later: moving, isIncomplete: true},
+	} {
+		w := byApplication()
+		w.ev.KeptKeys = []KeptKeys{CompareKeys(readingAt(3, a, b), c.later)}
+		v := judged(t, w)
+		var got []Kind
+		for _, f := range v.Findings {
+			got = append(got, f.Kind)
+		}
+		warns := slices.ContainsFunc(v.Hazards, func(f Finding) bool { return strings.Contains(f.Text, "not be compared") })
+		if !slices.Equal(got, c.want) || warns != c.isIncomplete || (v.Outcome == Damaged) != (c.want != nil) {
+			t.Errorf("%s: got %s with %v and the warnings %v, want %v and a warning: %t", name, v.Outcome, got, v.Hazards, c.want, c.isIncomplete)
+		}
+	}
+}
