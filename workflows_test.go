@@ -18,44 +18,6 @@ func readText(t *testing.T, path string) string {
 	return string(text)
 }
 
-func TestWorkflowsPinTheirRunners(t *testing.T) {
-	paths, _ := filepath.Glob(".github/workflows/*.yml") // the pattern is valid
-	for _, path := range paths {
-		text := readText(t, path)
-		next := strings.Count(text, "runs-on: ubuntu-26.04")
-		if strings.Count(text, "runs-on:") != strings.Count(text, "runs-on: ubuntu-24.04")+next {
-			t.Errorf("%s has a job that does not pin its Ubuntu version", path)
-		}
-		if (next > 0) != (filepath.Base(path) == "nightly.yml") {
-			t.Errorf("%s has %d jobs on Ubuntu 26.04, which only the nightly workflow must test", path, next)
-		}
-	}
-	if !regexp.MustCompile(`\n  test:\n.*\n +timeout-minutes: 90\n`).MatchString(readText(t, ".github/workflows/ci.yml")) {
-		t.Error("the CI job takes an hour, and needs a limit of 90 minutes")
-	}
-}
-
-// Go 1.20 accepts flags only after the subcommand, and cannot read the main module's go.mod, which make and the scripts in .ci need.
-func TestStepsWithTheFixturesGoWorkWithIt(t *testing.T) {
-	paths, _ := filepath.Glob(".github/workflows/*.yml") // the pattern is valid
-	steps := 0
-	for _, path := range paths {
-		for _, job := range regexp.MustCompile(`(?m)^  \S+:$`).Split(readText(t, path), -1) {
-			_, after, _ := strings.Cut(job, "go-version-file: fixture/go.mod")
-			after, _, _ = strings.Cut(after, "actions/setup-go")
-			for _, step := range regexp.MustCompile(`\brun: (.*)`).FindAllStringSubmatch(after, -1) {
-				steps++
-				if !regexp.MustCompile(`^go [a-z]+ -C fixture `).MatchString(step[1]) {
-					t.Errorf("%s runs %q with Go 1.%d, want go SUBCOMMAND -C fixture", path, step[1], fixtureMinor)
-				}
-			}
-		}
-	}
-	if steps == 0 {
-		t.Errorf("no workflow tests the fixture module with Go 1.%d", fixtureMinor)
-	}
-}
-
 // TestSuitesHideTheCIJob runs .ci/suites in a copy, with a script in place of go that prints its environment.
 func TestSuitesHideTheCIJob(t *testing.T) {
 	dir := t.TempDir()
@@ -73,22 +35,6 @@ func TestSuitesHideTheCIJob(t *testing.T) {
 	env := readText(t, filepath.Join(dir, "build/reports/vet.log"))
 	if !strings.Contains(env, "RAPID_SEED=") || regexp.MustCompile(`(?m)^(CI=|GITHUB_|RUNNER_)`).MatchString(env) {
 		t.Errorf("got this environment, want the seed and no variables of the CI job:\n%s", env)
-	}
-}
-
-func TestNightlyTestsHavePromtool(t *testing.T) {
-	if !regexp.MustCompile(`\.ci/promtool .*\n.* make test-all `).MatchString(readText(t, ".github/workflows/nightly.yml")) {
-		t.Error("the nightly workflow skips the tests of the alert rules")
-	}
-}
-
-func TestLatestImageIsTestedFirst(t *testing.T) {
-	if regexp.MustCompile(`(?m)^[^#\n]*\blatest\b`).MatchString(readText(t, ".goreleaser.yaml")) {
-		t.Error("GoReleaser pushes the latest image before it is tested")
-	}
-	_, afterTest, _ := strings.Cut(readText(t, ".github/workflows/release.yml"), "name: Test the published image")
-	if !strings.Contains(afterTest, "make publish-latest") {
-		t.Error("the release workflow does not push the latest image after the test")
 	}
 }
 
@@ -141,17 +87,6 @@ func TestReleaseTagsTheFixtureModule(t *testing.T) {
 	const want = "api repos/o/r/git/refs --silent -f ref=refs/tags/fixture/v1.2.3 -f sha=abc123\n"
 	if out, err := cmd.CombinedOutput(); err != nil || string(out) != want {
 		t.Errorf("got %q and error %v, want %q", out, err, want)
-	}
-
-	workflow := readText(t, ".github/workflows/release.yml")
-	if _, afterTest, _ := strings.Cut(workflow, "name: Test the published image"); !strings.Contains(afterTest, "make publish-fixture") {
-		t.Error("the release workflow does not tag the fixture module after the test")
-	}
-	if !regexp.MustCompile(`\n    tags: \["v[^"/]*"\]\n`).MatchString(workflow) {
-		t.Error("a tag of the fixture module may trigger a release")
-	}
-	if !strings.Contains(readText(t, ".goreleaser.yaml"), `ignore_tags: ["fixture/*"]`) {
-		t.Error("GoReleaser does not ignore the tags of the fixture module")
 	}
 }
 

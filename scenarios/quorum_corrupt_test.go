@@ -24,7 +24,7 @@ import (
 //
 // Steps do not suffice, because they neither search for the intact database nor start a member whose data is corrupt.
 var _ = Describe("corrupt databases", Label("etcd", "disaster:databases-damaged", "via:db", "size:3"), func() {
-	It("with a corrupt page, the intact database is found and restored", Label("short", "fault:damage"), func(ctx SpecContext) {
+	It("with a corrupt page, the intact database is found and restored", Label("short", "fault:damage", "containers"), func(ctx SpecContext) {
 		l := corruptDatabases(ctx, faults.Damage(faults.Quorum))
 
 		By("copying a member's database")

@@ -30,9 +30,9 @@ var _ = Describe("transient loss", Label("etcd", "disaster:transient-loss"), fun
 		},
 		Entry("2 of 3 members stopped and restarted", Label("size:3", "short", "via:restart", "fault:stop"), SpecTimeout(3*time.Minute),
 			faults.Stop(faults.Quorum)),
-		Entry("2 of 3 members frozen and thawed", Label("size:3", "short", "via:thaw", "fault:pause"), SpecTimeout(3*time.Minute),
+		Entry("2 of 3 members frozen and thawed", Label("size:3", "short", "via:thaw", "fault:pause", "containers"), SpecTimeout(3*time.Minute),
 			faults.Pause(faults.Quorum)),
-		Entry("2 of 3 members disconnected and reconnected", Label("size:3", "short", "via:rejoin", "fault:isolate"),
+		Entry("2 of 3 members disconnected and reconnected", Label("size:3", "short", "via:rejoin", "fault:isolate", "containers"),
 			SpecTimeout(3*time.Minute), faults.Isolate(faults.Quorum)),
 		Entry("2 of 3 members killed one by one and restarted", Label("size:3", "via:restart", "fault:roll"), faults.Roll(faults.Quorum)),
 	)

@@ -41,9 +41,11 @@ var _ = Describe("the labels", Label("smoke"), func() {
 	})
 
 	It("select every ordinary spec, and a scenario of every fault and recovery method, for CI", func(ctx SpecContext) {
-		listed := regexp.MustCompile(`make test SUITES='([^']+)'`).FindSubmatch(must(os.ReadFile("../.ci/run")))
-		Expect(listed).NotTo(BeNil())
-		ci := selectionsOf(ctx, ".ci/suites", append(strings.Fields(string(listed[1])), "smoke")...) // make test runs smoke
+		suites := []string{"smoke"} // make test runs it
+		for _, row := range regexp.MustCompile(`(?m)^ci +\S+ +\d+ (.*)`).FindAllSubmatch(must(os.ReadFile("../.ci/parts")), -1) {
+			suites = append(suites, strings.Fields(string(row[1]))...)
+		}
+		ci := selectionsOf(ctx, ".ci/suites", suites...)
 		isOrdinary := types.MustParseLabelFilter("!full && !/^version:/ && !track-record")
 		var dropped, labels []string
 		for _, scenario := range suite.preview.SpecReports {
@@ -95,7 +97,7 @@ func selectionsOf(ctx SpecContext, script string, args ...string) (found selecti
 	Expect(os.WriteFile(filepath.Join(dir, "go"), recorder, 0o700)).To(Succeed())
 	for _, path := range must(filepath.Glob("../.ci/*")) {
 		name, text := filepath.Base(path), recorder
-		if name == "all" || name == "suites" {
+		if name == "all" || name == "suites" || name == "parts" {
 			text = must(os.ReadFile(path))
 		}
 		Expect(os.WriteFile(filepath.Join(dir, ".ci", name), text, 0o700)).To(Succeed())

@@ -199,9 +199,10 @@ func TestADryRunHasTheUsageErrorsOfTheRealRun(t *testing.T) {
 		args = strings.ReplaceAll(args, "OLD", old)
 		dry := requireExit(t, rehearseIn(t, files, args+" --dry-run"), exitUsage)
 		g.Expect(dry).To(MatchRegexp(want), args)
-		if !testing.Short() {
-			g.Expect(requireExit(t, rehearseIn(t, files, args), exitUsage)).To(HavePrefix(dry), args)
-		}
+		t.Run("the real run", func(t *testing.T) {
+			etcdtest.SkipIfShort(t)
+			NewWithT(t).Expect(requireExit(t, rehearseIn(t, files, args), exitUsage)).To(HavePrefix(dry), args)
+		})
 	}
 	requireExit(t, rehearseIn(t, nil, "--dry-run --scenario builtin/restore.yaml --etcd "+old), exitPassed) // the suite skips the file
 }
