@@ -2,11 +2,19 @@ package main
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
+
+	"github.com/etcd-drill/etcd-drill/internal/scenario"
+	"github.com/etcd-drill/etcd-drill/internal/sys/etcdtest"
 )
 
-func TestSequencesReachTheStatesOfProductionMembers(t *testing.T) {
+// The same draws must also reach the states of production members. Drawing them takes seconds, so one test checks both.
+func TestEveryStepIsDrawn(t *testing.T) {
+	etcdtest.SkipIfShort(t)
+	t.Parallel()
+	verbs := scenario.DrawnVerbs()
 	const restart = `(restart: m\d|(kill|stop|lose-power): m\d; heal: all); `
 	// No step between "compare: later" and the restart is "compare" or starts the writers.
 	const uncompared = `compare: later; (([a-z-]+: [^0-9;][^;]*|compact); )*`
@@ -23,7 +31,7 @@ func TestSequencesReachTheStatesOfProductionMembers(t *testing.T) {
 	var sequences, lenient int
 	explorer, _ := drawRehearsals(t, capableMachine, 0, "--seed 1")
 	const minDraws, maxDraws = 48, 200 // any change to a round shifts the draw at which a rare state first appears
-	for draws := 0; draws < minDraws || draws < maxDraws && len(missing) > 0; draws++ {
+	for draws := 0; draws < minDraws || draws < maxDraws && len(missing)+len(verbs) > 0; draws++ {
 		r := explorer.Next()
 		if r.Steps == nil {
 			continue
@@ -31,6 +39,10 @@ func TestSequencesReachTheStatesOfProductionMembers(t *testing.T) {
 		text := r.Spec.EtcdFlags + " "
 		for _, step := range r.Steps {
 			text += step.String() + "; "
+			verbs = slices.DeleteFunc(verbs, func(verb scenario.Verb) bool { return verb == step.Verb })
+		}
+		if warnings := (scenario.Scenario{Steps: r.Steps}).Warnings(scenario.Run{Members: r.Spec.Members}); warnings != nil {
+			t.Errorf("%v cannot pass: %v", r.Steps, warnings)
 		}
 		for name, pattern := range missing {
 			if pattern.MatchString(text) {
@@ -40,6 +52,9 @@ func TestSequencesReachTheStatesOfProductionMembers(t *testing.T) {
 		if sequences++; strings.Contains(text, "strict-reconfig-check=false") {
 			lenient++
 		}
+	}
+	if len(verbs) > 0 {
+		t.Errorf("no sequence has %v. Draw them in a round, or set changes or notDrawn in the table of steps", verbs)
 	}
 	for name := range missing {
 		t.Errorf("no sequence has %s", name)

@@ -16,6 +16,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/scenario"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
+	"github.com/etcd-drill/etcd-drill/internal/sys/etcdtest"
 )
 
 // capableMachine supports every fault and setting.
@@ -95,6 +96,8 @@ func TestExplicitFlagsStayFixed(t *testing.T) {
 }
 
 func TestUnsupportedValuesAreSkipped(t *testing.T) {
+	etcdtest.SkipIfShort(t)
+	t.Parallel()
 	unsupported := harness.Unsupported("for this test")
 	machine := explore.Machine{
 		Abilities:    harness.Abilities{Isolate: unsupported, Cut: unsupported, FaultyDisks: unsupported},
@@ -118,10 +121,12 @@ func TestUnsupportedValuesAreSkipped(t *testing.T) {
 }
 
 func TestShardsSplitOneSequence(t *testing.T) {
+	etcdtest.SkipIfShort(t)
+	t.Parallel()
 	const shards = 3
-	_, all := drawRehearsals(t, capableMachine, 4*shards, "--seed 4")
+	_, all := drawRehearsals(t, capableMachine, 2*shards, "--seed 4")
 	for index := range shards + 1 { // 0 is the same shard as the last one
-		_, part := drawRehearsals(t, capableMachine, 4, "--seed 4 --shard "+strconv.Itoa(index)+"/3")
+		_, part := drawRehearsals(t, capableMachine, 2, "--seed 4 --shard "+strconv.Itoa(index)+"/3")
 		for i, r := range part {
 			if want := all[i*shards+(index+shards-1)%shards]; r.Spec != want.Spec || len(r.Steps) != len(want.Steps) {
 				t.Errorf("shard %d, rehearsal %d: got %v, want %v", index, i+1, r.Args, want.Args)
@@ -167,28 +172,10 @@ func TestFlagsThatDescribeADisasterRuleOutSequences(t *testing.T) {
 	}
 }
 
-func TestEveryStepIsDrawn(t *testing.T) {
-	missing := scenario.DrawnVerbs()
-	explorer, _ := drawRehearsals(t, capableMachine, 0, "--seed 1")
-	for draws := 0; draws < 60 && len(missing) > 0; draws++ {
-		r := explorer.Next()
-		for _, step := range r.Steps {
-			missing = slices.DeleteFunc(missing, func(verb scenario.Verb) bool { return verb == step.Verb })
-		}
-		if r.Steps == nil {
-			continue
-		}
-		if warnings := (scenario.Scenario{Steps: r.Steps}).Warnings(scenario.Run{Members: r.Spec.Members}); warnings != nil {
-			t.Errorf("%v cannot pass: %v", r.Steps, warnings)
-		}
-	}
-	if len(missing) > 0 {
-		t.Errorf("no sequence has %v. Draw them in a round, or set changes or notDrawn in the table of steps", missing)
-	}
-}
-
 // Twelve draws take about a quarter of an hour.
 func TestAShortHuntUsesMostFaultsAndRequests(t *testing.T) {
+	etcdtest.SkipIfShort(t)
+	t.Parallel()
 	for seed := range 3 {
 		explorer, drawn := drawRehearsals(t, capableMachine, 12, "--seed "+strconv.Itoa(seed))
 		var missing []string

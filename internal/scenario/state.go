@@ -83,9 +83,8 @@ func (s *State) startHistory(names []string) {
 func (s *State) Clone() *State {
 	clone := *s
 	clone.members = slices.Clone(s.members)
-	clone.backups = maps.Clone(s.backups)
 	clone.rollout = s.rollout.clone()
-	return &clone // Apply replaces the other slices instead of changing them
+	return &clone // Apply replaces the backups and the other slices instead of changing them
 }
 
 // member returns the named member, or nil if there is none.
@@ -96,11 +95,11 @@ func (s *State) member(name string) *member {
 	return nil
 }
 
-// names returns the names of the members that match.
+// names returns the names of the members that match, or nil if there are none.
 func (s *State) names(match func(member) bool) (names []string) {
-	for _, m := range s.members {
+	for i, m := range s.members {
 		if match(m) {
-			names = append(names, m.name)
+			names = append(slices.Grow(names, len(s.members)-i), m.name)
 		}
 	}
 	return names
@@ -143,8 +142,16 @@ func (s *State) separated(a, b string) bool {
 
 // reachesMajority reports whether the member could be the leader.
 func (s *State) reachesMajority(m member) bool {
-	reached := s.names(func(other member) bool { return other.isActive() && !s.separated(m.name, other.name) })
-	return m.isActive() && len(reached) >= harness.QuorumOf(len(s.members))
+	if !m.isActive() {
+		return false
+	}
+	reached := 0
+	for i := range s.members { // a bug hunt runs this loop millions of times, so it must not allocate
+		if other := &s.members[i]; other.isActive() && !s.separated(m.name, other.name) {
+			reached++
+		}
+	}
+	return reached >= harness.QuorumOf(len(s.members))
 }
 
 // Members returns the names of all members.
@@ -205,7 +212,9 @@ func (s *State) FaultsOf(name string) (names []string) {
 func (s *State) ComparesLater() bool { return s.comparesLater }
 
 // Healthy reports whether no fault is in effect.
-func (s *State) Healthy() bool { return len(s.names(s.hasFault)) == 0 && len(s.cuts) == 0 }
+func (s *State) Healthy() bool {
+	return !slices.ContainsFunc(s.members, s.hasFault) && len(s.cuts) == 0
+}
 
 // Certainty says whether a cluster has quorum.
 type Certainty int
@@ -219,7 +228,7 @@ const (
 
 // Quorum returns what the faults in effect imply for the cluster's quorum.
 func (s *State) Quorum() Certainty {
-	if len(s.Connected()) == 0 {
+	if !slices.ContainsFunc(s.members, s.reachesMajority) {
 		return Lost
 	}
 	// Without one end of each cut, the connected members can all reach each other.
@@ -252,6 +261,7 @@ func (s *State) addBackup(step Step) {
 	if len(step.Target) > 0 {
 		taken.data = s.member(step.Target[0]).data
 	}
+	s.backups = maps.Clone(s.backups)
 	s.backups[step.Backup] = taken
 	s.latest = step.Backup
 }
