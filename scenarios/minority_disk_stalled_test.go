@@ -24,62 +24,69 @@ import (
 //
 // Steps do not suffice, because the stall must begin within a phase of the rehearsal.
 var _ = Describe("a stalled disk", Label("etcd", "disaster:disk-stalled", "size:3", needsProcesses, needsFaultyDisks), func() {
+	// The moments of one entry are far enough apart that only one disk of a cluster stalls at a time.
 	DescribeTable("does not affect the verdict if it lasts three seconds",
-		func(ctx SpecContext, at string) {
-			report := must(rehearseWithStall(ctx, &stall{at: at, duration: 3 * time.Second}, 0))
-			Expect(report.Verdict).To(BeIntact())
+		func(ctx SpecContext, moments ...string) {
+			var all []*stall
+			for _, at := range moments {
+				all = append(all, &stall{at: at, duration: 3 * time.Second})
+			}
+			Expect(must(rehearseWithStalls(ctx, 0, all...)).Verdict).To(BeIntact())
 		},
-		Entry("while the cluster starts", Label("full"), startOf("m1", 1, 1)),
-		Entry("while alarms are raised and leadership is transferred", Label("full"), string(drill.EventReady)),
-		Entry("during the workload", Label("full"), string(drill.EventLoading)),
-		Entry("during the backup", Label("full"), string(drill.EventSaving)),
-		Entry("while quorum is lost", Label("full"), string(drill.EventStruck)),
-		Entry("while the survivor stops", Label("full"), string(drill.EventStopping)),
-		Entry("during the restore", creationOf("m1", 2)),
-		Entry("while the restored cluster starts", Label("full"), startOf("m1", 2, 1)),
-		Entry("during the first write", Label("full"), string(drill.EventRead)),
-		Entry("during the verification", Label("full"), string(drill.EventAgreed)),
-		Entry("during the crash test", string(drill.EventUsing)),
-		Entry("while the members restart after the crash", Label("full"), startOf("m1", 2, 2)),
+		Entry("during the restore and the crash test", creationOf("m1", 2), string(drill.EventUsing)),
+		Entry("during the start, the loss of quorum and the first write", Label("full"),
+			startOf("m1", 1, 1), string(drill.EventStruck), string(drill.EventRead)),
+		Entry("during the alarms and leader changes, the survivor's shutdown and the verification", Label("full"),
+			string(drill.EventReady), string(drill.EventStopping), string(drill.EventAgreed)),
+		Entry("during the workload and the restored cluster's start", Label("full"), string(drill.EventLoading), startOf("m1", 2, 1)),
+		Entry("during the backup and the restart after the crash", Label("full"), string(drill.EventSaving), startOf("m1", 2, 2)),
 	)
 
 	DescribeTable("does not fail the rehearsal if it lasts longer",
 		func(ctx SpecContext, at string) {
-			report, _ := rehearseWithStall(ctx, &stall{at: at, duration: 25 * time.Second}, 0) // an error means that there is no verdict
+			report, _ := rehearseWithStalls(ctx, 0, &stall{at: at, duration: 25 * time.Second}) // an error means that there is no verdict
 			Expect(report.Verdict.Outcome).NotTo(Equal(drill.Damaged), Explain(report.Verdict))
 		},
 		Entry("during the first write", Label("full"), string(drill.EventRead)),
-		Entry("during the verification", string(drill.EventAgreed)),
+		Entry("during the verification", Label("full"), string(drill.EventAgreed)),
 		Entry("during the crash test", Label("full"), string(drill.EventUsing)),
 	)
 
 	It("does not fail the rehearsal if the member is too slow to catch up with the workload", Label("full"), func(ctx SpecContext) {
-		report, err := rehearseWithStall(ctx, &stall{at: startOf("m1", 2, 2), duration: timeout, state: faultydisk.Slow}, 0)
+		report, err := rehearseWithStalls(ctx, 0, &stall{at: startOf("m1", 2, 2), duration: timeout, state: faultydisk.Slow})
 		GinkgoWriter.Println("the rehearsal returned:", err)
 		Expect(err).To(Or(Succeed(), MatchError(collect.ErrStalled)))
 		Expect(report.Verdict.Outcome).NotTo(Equal(drill.Damaged), Explain(report.Verdict))
 	})
 
 	It("is named as the cause if it outlasts the time limit", func(ctx SpecContext) {
-		report, err := rehearseWithStall(ctx, &stall{at: startOf("m1", 2, 1), duration: timeout}, 30*time.Second)
+		report, err := rehearseWithStalls(ctx, 30*time.Second, &stall{at: startOf("m1", 2, 1), duration: timeout})
 		Expect(err).To(MatchError(collect.ErrStalled))
 		Expect(report.Verdict.Outcome).NotTo(Equal(drill.Damaged), Explain(report.Verdict))
 	})
 })
 
-// rehearseWithStall runs a complete rehearsal in which a majority loses power, because that fault puts all members on faulty disks.
-func rehearseWithStall(ctx SpecContext, s *stall, readyWithin time.Duration) (drill.Report, error) {
+// rehearseWithStalls runs a complete rehearsal in which a majority loses power, because that fault puts all members on faulty disks.
+func rehearseWithStalls(ctx SpecContext, readyWithin time.Duration, stalls ...*stall) (drill.Report, error) {
 	GinkgoHelper()
 	skipUnlessProcesses()
 	skipUnlessSupported(ctx, faultOf("power-lost"))
 	opts := options()
-	opts.Runtime = stallingRuntime{Runtime: opts.Runtime, stall: s}
+	for _, s := range stalls {
+		opts.Runtime = stallingRuntime{Runtime: opts.Runtime, stall: s}
+	}
 	opts.ReadyWithin = readyWithin
-	opts.Notify = func(e drill.Event) { s.reach(ctx, string(e.Name), nil) }
+	opts.Notify = func(e drill.Event) {
+		for _, s := range stalls {
+			s.reach(ctx, string(e.Name), nil)
+		}
+	}
 	spec := drill.Spec{Members: 3, Fault: "lose-power", Lose: "quorum", Keys: 300}
 	report, err := drill.Rehearse(ctx, completed(spec), opts)
-	Expect(s.end).NotTo(BeNil(), "the rehearsal should have reached %q: %v\n%s", s.at, err, Explain(report.Verdict))
-	Expect(s.err).NotTo(HaveOccurred())
+	for _, s := range stalls {
+		Expect(s.end).NotTo(BeNil(), "the rehearsal should have reached %q: %v\n%s", s.at, err, Explain(report.Verdict))
+		Expect(s.err).NotTo(HaveOccurred())
+	}
 	return report, err
 }
 
