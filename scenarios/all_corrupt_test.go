@@ -39,7 +39,7 @@ var _ = Describe("WALs replayed", Label("etcd", "disaster:databases-damaged", "v
 
 	// The following specs run complete drills. The first needs the workload's full rate, so that the leader's WAL has uncommitted entries,
 	// and the second expects a failure.
-	It("no acknowledged write is lost after a partition of the leader, with authentication and a separate WAL", Label("containers"),
+	It("no acknowledged write is lost after a partition of the leader, with authentication and a separate WAL", Label("full"),
 		func(ctx SpecContext) {
 			skipUnlessSupported(ctx, faults.Partition(1))
 			verdict := rehearseReplay(ctx, drill.Spec{Fault: "damage", During: drill.LeaderPartition, Auth: true, SeparateWAL: true})

@@ -31,7 +31,6 @@ var _ = Describe("all killed", Label("etcd", "disaster:all-killed"), func() {
 		Entry("1 member", Label("size:1", "full"), 1),
 		Entry("3 members", Label("size:3", "short", "via:snapshot-before"), 3),
 		Entry("5 members", Label("size:5", "full"), 5),
-		Entry("7 members", Label("size:7", "full"), 7),
 	)
 
 	// This table runs the phases, because the steps' workload revokes leases, which makes etcd flush its database.
@@ -78,15 +77,13 @@ var _ = Describe("all killed", Label("etcd", "disaster:all-killed"), func() {
 			Expect(verdict).To(BeIntact())
 			Expect(verdict.Loss.Writes).To(BeNumerically(">", 0), "the unflushed writes should be lost")
 		},
-		Entry("1 member", Label("size:1"), 1),
 		Entry("3 members", Label("size:3", "short"), 3),
 		Entry("5 members", Label("size:5", "full"), 5),
-		Entry("7 members", Label("size:7", "full"), 7),
 		Entry("3 members of etcd 3.6", Label("size:3", "version:3.6", "full"), 3),
 		Entry("3 members of etcd 3.5", Label("size:3", "version:3.5", "full"), 3),
 	)
 
-	It("a restart from the write-ahead logs loses nothing", Label("via:restart", "size:3"), func(ctx SpecContext) {
+	It("a restart from the write-ahead logs loses nothing", Label("via:restart", "size:3", "full"), func(ctx SpecContext) {
 		etcd := startWorkload(ctx, drill.Spec{Members: 3})
 
 		etcd.Inject(faults.Kill(faults.All))

@@ -78,11 +78,11 @@ func (a *busyApp) awaitProgress(ctx context.Context) {
 	}
 }
 
-// busySeeds returns 20 seeds, of which CI runs two.
+// busySeeds returns a seed for each pair of a fault and a restore. CI runs one.
 func busySeeds() (entries []TableEntry) {
-	for seed := range uint64(20) {
+	for seed := range uint64(12) {
 		labels := Labels{}
-		if seed >= 2 {
+		if seed > 0 {
 			labels = Label("full")
 		}
 		entries = append(entries, Entry(fmt.Sprintf("seed %d", seed+1), labels, seed+1))

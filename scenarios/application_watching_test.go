@@ -73,7 +73,7 @@ var _ = Describe("all killed, with active watches", Label("etcd", "disaster:all-
 		Entry("are cancelled with a bump, on etcd 3.5", Label("via:bumped-snapshot", "version:3.5", "full"),
 			drill.Spec{BumpRevision: sufficientBump}, expectCancelled),
 		Entry("are not cancelled by a bump that is too small, and the verdict reports it",
-			Label("via:small-bump"), drill.Spec{BumpRevision: 1},
+			Label("via:small-bump", "full"), drill.Spec{BumpRevision: 1},
 			func(verdict drill.Verdict, _ *drill.Watching) {
 				Expect(verdict).To(BeDamaged(WithFinding(drill.Deaf, ""), WithFinding(drill.Rewound, "")))
 			}),

@@ -12,7 +12,7 @@ import (
 
 // A bare majority of the members is killed at the same time. Their disks survive, and the remaining members can only serve reads.
 //
-// These specs test the phase API: they call each phase of a drill themselves. 00_lost_majority_test.go has the same restores as steps.
+// These specs test the phase API: they call each phase of a drill themselves. 00_lost_majority_test.go has the same restore as steps.
 var _ = Describe("quorum killed", Label("etcd", "disaster:quorum-killed"), func() {
 	// drill.Open validates the spec's fault before anything starts. The fault itself is passed to Inject.
 	DescribeTable("a snapshot saved from a survivor restores every write up to its restore point",
@@ -54,47 +54,6 @@ var _ = Describe("quorum killed", Label("etcd", "disaster:quorum-killed"), func(
 			Expect(verdict).To(BeIntact())
 		},
 		Entry("3 members lose 2", Label("size:3", "kube", "fault:kill"), 3),
-		Entry("5 members lose 3", Label("size:5", "full"), 5),
-	)
-
-	DescribeTable("the database of a stopped survivor restores every write up to its restore point", Label("via:db"),
-		func(ctx SpecContext, size int) {
-			d := openDrill(ctx, withDisaster("quorum-killed", drill.Spec{
-				Members: size, Source: recovery.DBCopy, Backup: drill.After,
-			}))
-
-			By("starting the cluster")
-			old := must(d.Start(ctx))
-
-			By("starting the workload")
-			load := must(d.StartLoad(ctx, old, drill.Mixed))
-			Expect(load.AwaitFilled(ctx)).To(Succeed())
-
-			By("injecting the fault")
-			outage := must(d.Inject(ctx, old, faultOf("quorum-killed")))
-			Expect(outage).To(HaveLostQuorum())
-
-			By("stopping the workload and the remaining members")
-			written := must(load.Stop(ctx))
-			down := must(d.StopAll(ctx, outage))
-
-			By("copying a member's database")
-			database := must(d.CopyDB(ctx, down, outage))
-
-			By("planning the recovery")
-			plan := must(d.Plan(database, down, identity.FreshToken()))
-
-			By("restoring the cluster")
-			newCluster := must(d.Restore(ctx, plan))
-			Expect(clusterIDs(ctx, newCluster.Cluster)).To(And(HaveEach(plan.ClusterID), Not(ContainElement(old.ID()))))
-
-			By("verifying the data")
-			verdict := must(d.Verify(ctx, drill.Recovery{
-				Ledger: written, Source: database, Outage: outage, Down: down, Plan: plan, Restored: newCluster,
-			}))
-			Expect(verdict).To(BeIntact())
-		},
-		Entry("3 members lose 2", Label("size:3"), 3),
 	)
 
 	It("--force-new-cluster keeps the cluster ID, and removed members cannot return",

@@ -49,7 +49,7 @@ var _ = Describe("partition", Label("etcd", "disaster:partition"), func() {
 			etcd.Heal()
 			Expect(etcd.Finish().Verdict).To(BeIntact())
 		},
-		Entry("3 members, 2+1", Label("size:3", "containers"), 3, 1, []string{"11-", "11-", "--1"}),
+		Entry("3 members, 2+1", Label("size:3", "full"), 3, 1, []string{"11-", "11-", "--1"}),
 		Entry("5 members, 3+2", Label("size:5", "full"), 5, 2, []string{"111--", "111--", "111--", "---11", "---11"}),
 	)
 })

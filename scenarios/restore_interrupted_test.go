@@ -31,7 +31,7 @@ var _ = Describe("an interrupted restore", Label("etcd", "disaster:interrupted-r
 			delete(found, verify.NeverLed) // timing-dependent: an etcd goroutine preallocates files while others are written
 			Expect(slices.Collect(maps.Keys(found))).To(ConsistOf(wantKinds))
 		},
-		Entry("1 member", Label("size:1", "short"), 1, verify.StartsEmpty, verify.NeverWrites),
+		Entry("1 member", Label("size:1", "short", "full"), 1, verify.StartsEmpty, verify.NeverWrites),
 		Entry("3 members", Label("size:3", "full"), 3, verify.JoinsEmpty, verify.StartsEmpty, verify.NeverWrites),
 		Entry("3 members of etcd 3.6", Label("size:3", "version:3.6"), 3,
 			verify.JoinsEmpty, verify.StartsEmpty, verify.NeverWrites),

@@ -34,7 +34,7 @@ var _ = Describe("one member restored into a running cluster",
 			})
 
 		It("with a new token, the member never joins and the other members are unaffected",
-			Label("via:forced-with-a-fresh-token", "size:3"), func(ctx SpecContext) {
+			Label("via:forced-with-a-fresh-token", "size:3", "full"), func(ctx SpecContext) {
 				cluster, victim, snapshot := wipeOneMember(ctx, false)
 				before := must(drill.LineageOf(ctx, others(cluster, victim)[0]))
 
