@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -210,15 +211,18 @@ var _ = Describe("a broken engine", Label("etcd", "sabotage"), func() {
 		Expect(result.Failure).To(ContainSubstring(errEngine.Error()))
 	})
 
-	for name, spec := range map[string]drill.Spec{
+	specs := map[string]drill.Spec{
 		"a restore":        engineSpec("wipe", faults.Quorum, recovery.RouteRestore, recovery.SavedSnapshot),
 		"a forced cluster": engineSpec("kill", faults.Quorum, recovery.RouteForce, recovery.DBCopy),
 		"a replacement":    engineSpec("wipe", faults.Minority, recovery.RouteReplace, recovery.DBCopy),
 		"a restart":        engineSpec("pause", faults.Quorum, recovery.RouteRestart, recovery.DBCopy),
-	} {
+	}
+	for i, name := range slices.Sorted(maps.Keys(specs)) {
+		spec := specs[name]
 		Describe("during "+name, Ordered, ContinueOnFailure, Label("full"), func() {
 			var calls []engineCall
 			BeforeAll(func(ctx SpecContext) {
+				takeTurns(i, len(specs))
 				var healthy drill.Report
 				healthy, calls = rehearseOn(ctx, spec, engineCall{})
 				Expect(healthy.Result()).To(Equal(report.Passed))

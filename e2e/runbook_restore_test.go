@@ -17,12 +17,13 @@ import (
 var _ = Describe("etcd-drill restore as a runbook", Label("cli", "etcd"), func() {
 	const name = "etcd-drill-restore.sh"
 
-	for _, disaster := range spec.Disasters() {
+	for i, disaster := range spec.Disasters() {
 		labels := Label("full")
 		if disaster.Name == "one-member" {
 			labels = Label()
 		}
 		It("passes the disaster "+disaster.Name, labels, func(ctx SpecContext) {
+			takeTurns(i, 4) // scenarios/backup_scripts_test.go runs every disaster
 			if err := faultydisk.Unable(); err != nil && disaster.Fault == "lose-power" {
 				Skip(err.Error())
 			}
@@ -42,8 +43,12 @@ var _ = Describe("etcd-drill restore as a runbook", Label("cli", "etcd"), func()
 	emptyHostStates := []verify.EndingKind{verify.Refused, verify.Complete}
 	// These specs run 12 restores at a time for minutes. That starves the clusters of other specs, and etcd can revoke leases early if its
 	// leader gets no CPU time (docs/etcd-bugs/paused-leader.md).
-	DescribeTable("leaves no unsafe state when it is interrupted, and finishes when it is run again", Serial,
-		func(ctx SpecContext, etcdFlags string, wantStates []verify.EndingKind, args ...string) {
+	const everyRun, turns = -1, 5
+	DescribeTable("leaves no unsafe state when it is interrupted, and finishes when it is run again", Serial, Label("full"),
+		func(ctx SpecContext, turn int, etcdFlags string, wantStates []verify.EndingKind, args ...string) {
+			if turn != everyRun {
+				takeTurns(turn, turns)
+			}
 			p := interruptRunbook(exampleRunbook(name)+etcdFlags, args...)
 			p.expectExit(ctx, 0)
 			states := map[verify.EndingKind]bool{}
@@ -55,12 +60,12 @@ var _ = Describe("etcd-drill restore as a runbook", Label("cli", "etcd"), func()
 			Expect(slices.Collect(maps.Keys(states))).To(ConsistOf(wantStates))
 			p.expectNothingLeft(ctx)
 		},
-		Entry("by a kill on an empty host", Label("full"), "", emptyHostStates),
-		Entry("by a power loss on an empty host", Label("full"), "", emptyHostStates, "--fault", "lose-power"),
-		Entry("by a kill on old data", Label("full"), stateNew, oldDataStates, "--old-data"),
-		Entry("by a power loss on old data", stateNew, oldDataStates, "--old-data", "--fault", "lose-power"),
-		Entry("by a kill with a separate WAL", Label("full"), stateNew, separateWALStates, "--old-data", "--separate-wal"),
-		Entry("by a power loss with a separate WAL", Label("full"), stateNew, separateWALStates,
+		Entry("by a kill on an empty host", 0, "", emptyHostStates),
+		Entry("by a power loss on an empty host", 1, "", emptyHostStates, "--fault", "lose-power"),
+		Entry("by a kill on old data", 2, stateNew, oldDataStates, "--old-data"),
+		Entry("by a power loss on old data", everyRun, stateNew, oldDataStates, "--old-data", "--fault", "lose-power"),
+		Entry("by a kill with a separate WAL", 3, stateNew, separateWALStates, "--old-data", "--separate-wal"),
+		Entry("by a power loss with a separate WAL", 4, stateNew, separateWALStates,
 			"--old-data", "--separate-wal", "--fault", "lose-power"),
 	)
 })

@@ -10,6 +10,8 @@ import (
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/etcdtest"
 )
 
 // envShare limits the long specs (label full) to one share, written as INDEX/COUNT with an index from 1.
@@ -41,6 +43,15 @@ func otherShares(preview Report, share string) ([]string, error) {
 		}
 	}
 	return skip, nil
+}
+
+// takeTurns makes expensive variants of one spec rotate: make test-all runs the variant with this index for one in count seeds. Any other
+// command runs every variant.
+func takeTurns(index, count int) {
+	GinkgoHelper()
+	if etcdtest.TestsAll() && (GinkgoRandomSeed()+int64(index))%int64(count) != 0 {
+		Skip("this variant runs with other seeds")
+	}
 }
 
 func TestEveryLongSpecIsInOneShare(t *testing.T) {

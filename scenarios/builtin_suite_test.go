@@ -14,6 +14,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/drill"
 	. "github.com/etcd-drill/etcd-drill/drill/matchers"
 	"github.com/etcd-drill/etcd-drill/harness/host"
+	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/hunt"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/scenario"
@@ -54,6 +55,7 @@ var _ = Describe("the built-in suite", Label("builtin"), func() {
 		}
 		Expect(result.Verdict).To(BeIntact())
 		Expect(result.Result()).To(Equal(report.Passed))
+		expectDescribedState(name, artifacts.Folder(result.Folder))
 	}, files)
 
 	It("has only settings that these specs apply, and a file for every commit", Label("smoke"), func() {
@@ -80,6 +82,23 @@ var _ = Describe("the built-in suite", Label("builtin"), func() {
 		Expect(knownBugsIn(entries, s, failedWith(known, unknown))).To(BeNil())
 	})
 })
+
+// expectDescribedState checks in the members' logs that a file has brought them into the state that it describes.
+func expectDescribedState(name string, run artifacts.Folder) {
+	GinkgoHelper()
+	if suite.Etcd != "" {
+		return // a different build may word its log differently
+	}
+	logOf := func(member string) string { return string(must(os.ReadFile(run.EtcdLog(member)))) }
+	switch name {
+	case "wal.yaml":
+		for _, member := range []string{"m1", "m2", "m3"} {
+			Expect(logOf(member)).To(And(ContainSubstring("created a new WAL segment"), MatchRegexp(`"purged".*\.wal"`)), member)
+		}
+	case "raft-snapshot.yaml":
+		Expect(logOf("m3")).To(ContainSubstring("applied snapshot"))
+	}
+}
 
 // builtinSpec returns the spec of a file in the built-in suite. In Go, the settings of a scenario file are fields of the spec.
 func builtinSpec(name string) drill.Spec {
