@@ -38,7 +38,7 @@ func (u user) appSteps() string {
 var _ = Describe("rehearse --app", Label("cli", "etcd"), func() {
 	DescribeTable("passes with the script in docs/application.md", func(ctx SpecContext, args ...string) {
 		Expect(string(must(os.ReadFile("../docs/application.md")))).To(ContainSubstring(string(must(os.ReadFile(exampleApp("cache.sh"))))))
-		u := newUser()
+		u := processUser()
 		p := u.run("rehearse", append([]string{"--app", exampleApp("cache.sh"), "--app-settle", "1s"}, args...)...)
 		p.expectExit(ctx, 0)
 		p.expectNothingLeft(ctx)

@@ -13,7 +13,7 @@ import (
 
 var _ = Describe("backup age", Label("cli", "etcd"), func() {
 	It("misses the RPO for an old backup that was just downloaded", func(ctx SpecContext) {
-		u := newUser()
+		u := processUser()
 		taken := time.Now().Add(-12 * time.Hour).Truncate(time.Second)
 		file := u.put(taken.UTC().Format("etcd-20060102T150405Z.db"), must(os.ReadFile("../recovery/testdata/k3s-snapshot")))
 

@@ -20,7 +20,8 @@ func rehearseWithMistake(mistake string, args ...string) *invocation {
 
 func rehearseWithScripts(save, restore string, args ...string) *invocation {
 	GinkgoHelper()
-	return processUser().run("rehearse", append([]string{"--keys", "300", "--backup-command", save, "--runbook", restore}, args...)...)
+	flags := []string{"--keys", "300", "--workers", "8", "--backup-command", save, "--runbook", restore}
+	return processUser().run("rehearse", append(flags, args...)...)
 }
 
 var _ = Describe("user-supplied backup and restore scripts", Label("cli", "etcd"), func() {

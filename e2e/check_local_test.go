@@ -27,7 +27,7 @@ var _ = Describe("check --local", Label("cli", "etcd"), func() {
 	It("finds the endpoint and certificates in a static pod manifest", func(ctx SpecContext) {
 		cluster := startCluster(ctx, drill.Spec{Members: 1, TLS: true})
 		cluster.put(ctx, map[string]string{"/a": "1"})
-		u := newUser()
+		u := processUser()
 		u.env = []string{"ETCDCTL_CACERT=/other-cluster/ca.pem"}
 		cluster.certificate(u, "root")
 		manifests := filepath.Join(u.home, "manifests")
@@ -44,7 +44,7 @@ var _ = Describe("check --local", Label("cli", "etcd"), func() {
 		cluster.put(ctx, map[string]string{"/a": "1"})
 		backup := cluster.snapshot(ctx)
 		cluster.put(ctx, map[string]string{"/registry/pods/default/web": "2"})
-		u := newUser()
+		u := processUser()
 		u.env = []string{"ETCD_ADVERTISE_CLIENT_URLS=" + cluster.endpoints(ctx)[0]}
 		p := u.run("check", backup, "--against", "local", "--manifest-dir", "none")
 		p.expectExit(ctx, 0)

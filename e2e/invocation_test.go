@@ -118,7 +118,7 @@ func (u user) run(command string, args ...string) *invocation {
 // rehearse runs a short rehearsal that still covers all phases.
 func (u user) rehearse(args ...string) *invocation {
 	GinkgoHelper()
-	return u.run("rehearse", append([]string{"--lose", "all", "--keys", "300"}, args...)...)
+	return u.run("rehearse", append([]string{"--lose", "all", "--keys", "300", "--workers", "8"}, args...)...)
 }
 
 // put writes a private file to the user's home directory and returns its path.

@@ -230,13 +230,13 @@ var _ = Describe("check of a running cluster", Label("cli", "etcd"), func() {
 	It("reports members with different data, and rejects a load balancer address", func(ctx SpecContext) {
 		cluster := startCluster(ctx, drill.Spec{Members: 3})
 		cluster.put(ctx, map[string]string{"/a": "1"})
-		newUser().run("check", balancer(ctx, cluster.endpoints(ctx))).expectRejected(ctx, 2, "several members respond at this address")
+		processUser().run("check", balancer(ctx, cluster.endpoints(ctx))).expectRejected(ctx, 2, "several members respond at this address")
 
 		older := cluster.snapshot(ctx)
 		cluster.put(ctx, map[string]string{"/b": "2"})
 		cluster = cluster.restoredFrom(ctx, cluster.snapshot(ctx), cluster.snapshot(ctx), older)
 
-		p := newUser().run("check", strings.Join(cluster.endpoints(ctx), ","))
+		p := processUser().run("check", strings.Join(cluster.endpoints(ctx), ","))
 		p.expectExit(ctx, 1)
 		Expect(string(p.Out.Contents())).To(MatchRegexp(`\nFAILED\n` +
 			`.*member m3 differs from m1 and m2\..*\n` +
@@ -250,7 +250,7 @@ var _ = Describe("check of a running cluster", Label("cli", "etcd"), func() {
 		cluster.put(ctx, map[string]string{"/a": "secret-value", "/c": "5", "/registry/pods/default/api": "6"})
 		must(cluster.client(ctx).Delete(ctx, "/b"))
 		before := cluster.requests(ctx)
-		u := newUser()
+		u := processUser()
 		p := u.run("check", append([]string{backup, "--against", cluster.endpoints(ctx)[0]}, cluster.certificate(u, "root")...)...)
 		p.expectExit(ctx, 0)
 		Expect(string(p.Out.Contents())).To(MatchRegexp(`How much is lost\? +3 keys +1 modified and 2 created .*\n +.* 1 deleted key`))
@@ -327,7 +327,7 @@ var _ = Describe("check of a running cluster", Label("cli", "etcd"), func() {
 			client := second.client(ctx)
 			must(client.Compact(ctx, must(client.Put(ctx, "/d", "later")).Header.Revision))
 		}
-		p := newUser().run("check", backup, "--against", second.endpoints(ctx)[0])
+		p := processUser().run("check", backup, "--against", second.endpoints(ctx)[0])
 		p.expectExit(ctx, 2)
 		Expect(p.report().Backup.Against.Other).To(BeTrue(), "the backup should be attributed to a different cluster")
 	},
@@ -338,7 +338,7 @@ var _ = Describe("check of a running cluster", Label("cli", "etcd"), func() {
 	It("takes a password and does not print it", func(ctx SpecContext) {
 		cluster := startCluster(ctx, drill.Spec{Members: 1, Auth: true})
 		cluster.put(ctx, map[string]string{"/a": "1"})
-		u := newUser()
+		u := processUser()
 		password := cluster.drill.Root().Password
 		args := append([]string{cluster.endpoints(ctx)[0], "--user", "root"}, cluster.certificate(u, "nobody")...)
 		u.env = []string{"ETCD_DRILL_PASSWORD=" + password}

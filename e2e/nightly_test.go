@@ -14,7 +14,7 @@ import (
 
 var _ = Describe("a nightly check", Label("cli", "etcd"), func() {
 	It("passes, detects an outdated and a corrupt backup, and keeps a history", func(ctx SpecContext) {
-		u := newUser()
+		u := processUser()
 		cluster := startCluster(ctx, drill.Spec{Members: 1})
 		for _, name := range []string{"a", "b", "c"} {
 			cluster.put(ctx, map[string]string{"/registry/namespaces/" + name: "k8s\x00a", "/registry/secrets/" + name + "/token": "k8s\x00a"})

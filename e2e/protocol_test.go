@@ -175,7 +175,7 @@ var _ = Describe("rehearse --app -", Label("cli", "etcd"), func() {
 	})
 
 	DescribeTable("ends the run", func(ctx SpecContext, steps []string, code int, result report.Result, explanation string) {
-		c := newUser().serve("--members", "1")
+		c := processUser().serve("--members", "1")
 		c.started(ctx)
 		c.do(ctx, steps[:len(steps)-1]...)
 		c.send(steps[len(steps)-1])
@@ -187,7 +187,7 @@ var _ = Describe("rehearse --app -", Label("cli", "etcd"), func() {
 	)
 
 	It("explains a restore, and passes a test that ends while etcd is gone without calling the data verified", func(ctx SpecContext) {
-		c := newUser().serve("--members", "1")
+		c := processUser().serve("--members", "1")
 		first := c.started(ctx)
 		client := connect(first, first.Endpoints["m1"])
 		lease := must(client.Grant(ctx, 3600)).ID

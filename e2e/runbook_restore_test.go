@@ -27,7 +27,7 @@ var _ = Describe("etcd-drill restore as a runbook", Label("cli", "etcd"), func()
 			if err := faultydisk.Unable(); err != nil && disaster.Fault == "lose-power" {
 				Skip(err.Error())
 			}
-			p := runbookUser().run("rehearse", "--keys", "300", "--disaster", disaster.Name,
+			p := runbookUser().run("rehearse", "--keys", "300", "--workers", "8", "--disaster", disaster.Name,
 				"--backup-command", exampleRunbook("save.sh"), "--runbook", exampleRunbook(name))
 			p.expectExit(ctx, 0)
 			Expect(p.report().Verdict.Outcome).To(Equal(verify.Intact))

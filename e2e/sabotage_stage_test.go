@@ -33,18 +33,20 @@ func smallSpec(lose faults.Target, source recovery.Kind, backup drill.Backup) dr
 	}
 }
 
-// openDrill opens a drill. When the spec ends, it closes the drill and checks that nothing is left behind.
+// openDrill opens a drill with local processes. When the spec ends, it closes the drill and checks that nothing is left behind.
 func openDrill(ctx context.Context, spec drill.Spec) *drill.Drill {
 	GinkgoHelper()
+	runtime := processUser().runtime(ctx)
+	DeferCleanup(runtime.Close)
 	id := harness.NewRunID()
 	d, err := drill.Open(ctx, spec, drill.Options{
-		Runtime: suite.runtime, Worker: worker(), Folder: tempPath("drill"), StateDir: tempPath("state"), RunID: id,
+		Runtime: runtime, Worker: worker(), Folder: tempPath("drill"), StateDir: tempPath("state"), RunID: id,
 		Keep:   drill.KeepNone,
 		Notify: func(e drill.Event) { GinkgoWriter.Println(e.At.Format(time.TimeOnly), e.Name, e.Text) },
 	})
 	DeferCleanup(func(ctx SpecContext) {
 		Expect(d.Close(ctx)).To(Succeed())
-		Expect(suite.runtime.Left(ctx, id)).To(BeEmpty(), "leftovers of run %s", id)
+		Expect(runtime.Left(ctx, id)).To(BeEmpty(), "leftovers of run %s", id)
 	})
 	Expect(err).NotTo(HaveOccurred())
 	return d
