@@ -71,6 +71,9 @@ func TestFlagsAndStepsAgree(t *testing.T) {
 	etcdtest.SkipIfShort(t)
 	t.Parallel()
 	for _, method := range spec.RecoveryMethods() {
+		if !etcdtest.TestsAll() && !slices.Contains([]string{"replay", "force-new-cluster", "replace", "seed"}, method.Name) {
+			continue // many other tests in CI run the plain restores and the restart, as flags and as steps
+		}
 		t.Run(method.Name, func(t *testing.T) {
 			t.Parallel()
 			d := disasters()[method.Name]

@@ -169,7 +169,7 @@ check) [ "$(grep -c check steps)" -le 2 ] || { etcdctl get /leader; exit 3; } ;;
 			u.run("rehearse", "--scenario", file(u, "reconnect")).expectExit(ctx, 64)
 		})
 
-		It("has no verdict if the application writes nothing", func(ctx SpecContext) {
+		It("has no verdict if the application writes nothing", Label("full"), func(ctx SpecContext) {
 			u := processUser()
 			p := u.rehearseApp("", "--scenario", file(u, "kill: all"))
 			p.expectExit(ctx, 2)

@@ -61,7 +61,7 @@ var _ = Describe("user-supplied backup and restore scripts", Label("cli", "etcd"
 			"corrupt backup accepted", "--disaster", "damaged-backup"),
 		Entry("the oldest backup", Label("full"), "oldest", verify.ConditionOtherBackup,
 			"writes made before the backup are missing", "--disaster", "cut-backup"),
-		Entry("no restore at all", "nothing", verify.ConditionEmpty, "nothing restored"),
+		Entry("no restore at all", Label("full"), "nothing", verify.ConditionEmpty, "nothing restored"),
 	)
 
 	// The explanation depends on how far the old member has got with its restart.
@@ -100,7 +100,7 @@ var _ = Describe("user-supplied backup and restore scripts", Label("cli", "etcd"
 		)
 	})
 
-	It("fail if the backup is from a different cluster", func(ctx SpecContext) {
+	It("fail if the backup is from a different cluster", Label("full"), func(ctx SpecContext) {
 		u := processUser()
 		// the store is in the script's working directory
 		save := u.put("save.sh", []byte("#!/bin/sh\ncp "+absolute(kubernetesBackup)+" store/other.db\n"))

@@ -90,7 +90,7 @@ var _ = Describe("a benchmark", Label("bench", "etcd", "command:bench"), func() 
 		Expect(again.Out.Contents()).To(MatchJSON(must(os.ReadFile(filepath.Join(p.out, "bench.json")))))
 	})
 
-	It("compares two backups in one run", func(ctx SpecContext) {
+	It("compares two backups in one run", Label("full"), func(ctx SpecContext) {
 		u := processUser()
 		other := u.put("other.db", must(os.ReadFile("../recovery/testdata/kamaji.db")))
 		p := u.run("bench", must(filepath.Abs(kubernetesBackup)), other, "--members", "1", "--count", "1")

@@ -58,7 +58,7 @@ var _ = Describe("diagnose of a member's files", Label("cli", "etcd"), func() {
 		Expect(o.transcript.String()).NotTo(ContainSubstring("Start it."))
 		o.expectLoss(ctx, nothingWithoutRestore)
 	},
-		Entry("whose database has been replaced while it runs", func(_ context.Context, o *outage, h *unitNode) {
+		Entry("whose database has been replaced while it runs", Label("full"), func(_ context.Context, o *outage, h *unitNode) {
 			Expect(os.Remove(filepath.Join(h.dataDir, "member/snap/db"))).To(Succeed())
 			h.put("data/member/snap/db", must(os.ReadFile(o.backup)))
 		}),
@@ -98,7 +98,7 @@ var _ = Describe("diagnose of a member's files", Label("cli", "etcd"), func() {
 		o.expectLoss(ctx, nothingWithoutRestore)
 	})
 
-	It("clears the alarm of an embedded member that has exited", func(ctx SpecContext) {
+	It("clears the alarm of an embedded member that has exited", Label("full"), func(ctx SpecContext) {
 		cluster := newOwnCluster(ctx, "http", "a")
 		a := cluster[0]
 		a.flags = append(a.flags, "--backend-batch-interval=1h") // the alarm reaches only the WAL

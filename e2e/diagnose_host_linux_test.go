@@ -101,7 +101,7 @@ var _ = Describe("diagnose", Label("cli", "etcd"), func() {
 		Expect(d.Members).To(HaveExactElements(HaveField("State", diagnose.Stopped), HaveField("State", diagnose.NoQuorum)))
 	})
 
-	It("replaces a wiped member of which only the directory is known", func(ctx SpecContext) {
+	It("replaces a wiped member of which only the directory is known", Label("full"), func(ctx SpecContext) {
 		o := startOutage(ctx, newOwnCluster(ctx, "http", "a", "b", "c"))
 		a := o.hosts[0]
 		a.crash(ctx)

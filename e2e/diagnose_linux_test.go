@@ -237,7 +237,7 @@ var _ = Describe("diagnose", Label("cli", "etcd"), func() {
 			afterCrash(wipeData), 1, diagnose.MemberLost, nothingWithoutRestore),
 		Entry("damage to a majority", Label("condition:quorum-lost"), afterCrash(damageDatabase), 2, diagnose.QuorumLost, nothing),
 		Entry("damage to all members", Label("condition:no-database"), afterCrash(damageDatabase), 3, diagnose.NoDatabase, nothing),
-		Entry("a minority as a separate cluster", afterCrash(restartAlone), 1, diagnose.MemberLost, nothingWithoutRestore),
+		Entry("a minority as a separate cluster", full, afterCrash(restartAlone), 1, diagnose.MemberLost, nothingWithoutRestore),
 		Entry("power loss of a minority", full, onFaultyDisk(faultydisk.LostPower, ""), 1, diagnose.Degraded, nothingWithoutRestore),
 		Entry("power loss of a majority", full, onFaultyDisk(faultydisk.LostPower, ""), 2, diagnose.MembersDown, nothingWithoutRestore),
 		Entry("failing writes on a minority", full, onFaultyDisk(faultydisk.Fails, diagnose.Degraded), 1, diagnose.Degraded,
@@ -278,7 +278,7 @@ var _ = Describe("diagnose", Label("cli", "etcd"), func() {
 		Entry("CORRUPT", Label("condition:corrupt-alarm"), pb.AlarmType_CORRUPT, diagnose.CorruptAlarm),
 	)
 
-	It("replaces a running member whose data differs", func(ctx SpecContext) {
+	It("replaces a running member whose data differs", full, func(ctx SpecContext) {
 		o := startOutage(ctx, newOwnCluster(ctx, "http", "a", "b", "c"))
 		o.underLoad(ctx, func() {})
 		a := o.hosts[0]

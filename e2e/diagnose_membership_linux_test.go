@@ -20,15 +20,16 @@ import (
 )
 
 var _ = Describe("diagnose", Label("cli", "etcd"), func() {
-	It("adds a removed member to the first node, which has the IDs that it would get if it restarted empty", func(ctx SpecContext) {
-		plan := outagePlan{Voters: 2, Formation: oneByOne, History: young, Backup: never, Faults: []plannedFault{{remove, []int{1}}}}
-		g := plan.start(ctx, rand.New(rand.NewPCG(1, 0)))
-		g.injectFaults(ctx)
-		Expect(g.diagnose(ctx, "b", plainDiagnose).Condition).To(Equal(diagnose.MemberLost))
-		g.recover(ctx, "b")
-		g.expectLoss(ctx, nothingWithoutRestore)
-		g.expectMembers(ctx, g.hosts)
-	})
+	It("adds a removed member to the first node, which has the IDs that it would get if it restarted empty",
+		Label("full"), func(ctx SpecContext) {
+			plan := outagePlan{Voters: 2, Formation: oneByOne, History: young, Backup: never, Faults: []plannedFault{{remove, []int{1}}}}
+			g := plan.start(ctx, rand.New(rand.NewPCG(1, 0)))
+			g.injectFaults(ctx)
+			Expect(g.diagnose(ctx, "b", plainDiagnose).Condition).To(Equal(diagnose.MemberLost))
+			g.recover(ctx, "b")
+			g.expectLoss(ctx, nothingWithoutRestore)
+			g.expectMembers(ctx, g.hosts)
+		})
 
 	DescribeTable("adds a removed member to one voter that has a learner", Label("full"), func(ctx SpecContext, more ...plannedFault) {
 		plan := outagePlan{Voters: 2, HasLearner: true, Formation: atOnce, History: young, Backup: never}
@@ -50,7 +51,7 @@ var _ = Describe("diagnose", Label("cli", "etcd"), func() {
 		Expect(d.Steps[0].Text).To(MatchRegexp(`process \d+ \(flock\) has locked`))
 	})
 
-	It("replaces a pod of a StatefulSet as the manual says", func(ctx SpecContext) {
+	It("replaces a pod of a StatefulSet as the manual says", Label("full"), func(ctx SpecContext) {
 		o := startOutage(ctx, newOwnCluster(ctx, "http", "etcd-0", "etcd-1", "etcd-2"))
 		healthy, lost := o.hosts[0], o.hosts[2]
 		id := identity.MemberID(must(lost.client(ctx).Get(ctx, "first")).Header.MemberId)

@@ -66,7 +66,7 @@ var _ = Describe("rehearse --duration", Label("cli", "etcd"), func() {
 	})
 })
 
-var _ = It("fences a removed member that has a certificate for its old address", Label("cli", "etcd"), func(ctx SpecContext) {
+var _ = It("fences a removed member that has a certificate for its old address", Label("cli", "etcd", "full"), func(ctx SpecContext) {
 	newUser().run("rehearse", strings.Fields("--tls --recovery replace --keys 100 --workers 4")...).expectExit(ctx, 0)
 })
 

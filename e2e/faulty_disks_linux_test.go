@@ -66,7 +66,7 @@ var _ = Describe("disk faults", Label("cli", "etcd"), func() {
 		Expect(p.report().Runtime.Name).To(BeEquivalentTo(runtime))
 		p.expectNothingLeft(ctx)
 	},
-		Entry("in containers", host.Docker),
+		Entry("in containers", Label("full"), host.Docker),
 		Entry("in local processes", Label("full"), host.Process),
 	)
 

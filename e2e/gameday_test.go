@@ -63,7 +63,7 @@ var _ = Describe("gameday", Label("cli", "etcd"), func() {
 		}, ContainSubstring("restore.sh"), int64(math.MaxInt64)),
 		Entry("the hints, which restart members that have their data", Label("full"), "kill", followHints,
 			And(ContainSubstring("--data-dir"), Not(ContainSubstring("restore"))), int64(0)),
-		Entry("the hints, which lose only writes that the survivor had not received", "wipe", followHints,
+		Entry("the hints, which lose only writes that the survivor had not received", Label("full"), "wipe", followHints,
 			MatchRegexp(`(?s)replay.*restore`), int64(100)),
 	)
 

@@ -48,7 +48,7 @@ var _ = Describe("observe passes a correct recovery", Label("cli", "etcd", "proc
 	for t, topology := range topologies {
 		for r, recovery := range recoveries {
 			labels := Label("full")
-			if r%len(topologies) == t { // CI covers each recovery and each topology, but not every pair
+			if r == 2*t { // CI covers each topology once: with a restore, with joining members and with a restart
 				labels = Label()
 			}
 			It(topology.name+": "+recovery.name, labels, func(ctx SpecContext) {

@@ -49,7 +49,7 @@ var _ = Describe("the cleanup of rehearse --app -", Label("cli", "etcd"), func()
 		}
 	},
 		Entry("at the end of the input", syscall.Signal(0)),
-		Entry("at SIGTERM", syscall.SIGTERM),
+		Entry("at SIGTERM", Label("full"), syscall.SIGTERM),
 		Entry("at SIGINT", Label("full"), syscall.SIGINT),
 		Entry("at SIGHUP", Label("full"), syscall.SIGHUP),
 	)

@@ -53,7 +53,7 @@ var _ = Describe("restore", Label("cli", "etcd"), func() {
 		c.expectRefusal(ctx, 2, restore.ErrMemberLost, line...)
 	})
 
-	It("runs on all nodes in parallel with the command printed by a dry run, and with new addresses", func(ctx SpecContext) {
+	It("runs on all nodes in parallel with the command printed by a dry run, and with new addresses", Label("full"), func(ctx SpecContext) {
 		old, backup := startOwnCluster(ctx, "old")
 		cluster := newOwnCluster(ctx, "http", "x", "y", "z")
 		args := []string{backup, "--member", cluster.memberList(), "--force"}
@@ -146,7 +146,7 @@ var _ = Describe("restore", Label("cli", "etcd"), func() {
 		restoreAgain()
 	})
 
-	It("prints the same command on the first node until its cluster has accepted writes", func(ctx SpecContext) {
+	It("prints the same command on the first node until its cluster has accepted writes", Label("full"), func(ctx SpecContext) {
 		cluster, backup := startOwnCluster(ctx, "a", "b")
 		a, b := cluster[0], cluster[1]
 		cluster.stop(ctx)
@@ -209,7 +209,7 @@ var _ = Describe("restore", Label("cli", "etcd"), func() {
 		a.expectRefusal(ctx, 2, restore.ErrHasQuorum, backup, "--dry-run")
 	})
 
-	It("restores a learner as a voting member, and leaves out a member that never started", func(ctx SpecContext) {
+	It("restores a learner as a voting member, and leaves out a member that never started", Label("full"), func(ctx SpecContext) {
 		cluster := newOwnCluster(ctx, "http", "a", "learner", "unstarted")
 		a, learner := cluster[0], cluster[1]
 		a.flags = []string{"--initial-cluster=" + cluster[:1].memberList(), "--max-learners=2", "--strict-reconfig-check=false"}

@@ -156,7 +156,8 @@ var _ = Describe("an example runbook with a slip", Label("cli", "etcd"), func() 
 	DescribeTable("fails in one of several ways", func(ctx SpecContext, example string, edits ...edit) {
 		newVariant(example, edits...).expectFailure(ctx)
 	},
-		Entry("if etcd starts on the old directory", "restore-newest.sh", replace(`etcd --data-dir "$data-$token"`, `etcd --data-dir "$data"`)),
+		Entry("if etcd starts on the old directory",
+			full, "restore-newest.sh", replace(`etcd --data-dir "$data-$token"`, `etcd --data-dir "$data"`)),
 		Entry("if etcd joins from the old directory", full, "restore.sh", replace(`--data-dir "$data-restored"`, `--data-dir "$data"`)),
 		Entry("if the restore is a dry run", full, "etcd-drill-restore.sh", replace(`"on $m $line"`, `"on $m $line --dry-run"`)),
 		Entry("if it does not restore the last member", full, "etcd-drill-restore.sh", loopOver("::step::restore", allButLast)),

@@ -86,8 +86,9 @@ done
 const renameKey = `perl -pi -e 's,/w00/k000002,/w00/x000002,g' "$data/member/snap/db"`
 
 var _ = Describe("the library of scenarios", Label("etcd", "scenario"), func() {
-	inCI := map[string]func(*invocation){
-		"broken-link.yaml": func(p *invocation) {
+	const everyCommit = "broken-link.yaml"
+	checks := map[string]func(*invocation){
+		everyCommit: func(p *invocation) {
 			Expect(p.report().Scenario.Steps[0].Members).To(HaveLen(2))
 			repeat := must(scenario.Parse(string(must(os.ReadFile(artifacts.Folder(p.out).Scenario())))))
 			Expect([]string(repeat.Steps[0].Target)).To(Equal(p.report().Scenario.Steps[0].Members))
@@ -103,15 +104,15 @@ var _ = Describe("the library of scenarios", Label("etcd", "scenario"), func() {
 		},
 	}
 	paths, _ := filepath.Glob(scenarioLibrary + "/*.yaml")
-	It("has the files that CI runs", func() {
-		for name := range inCI {
+	It("has the files that these specs check", func() {
+		for name := range checks {
 			Expect(paths).To(ContainElement(HaveSuffix(name)))
 		}
 	})
 	for _, path := range paths {
-		check := inCI[filepath.Base(path)]
+		check := checks[filepath.Base(path)]
 		var labels Labels
-		if check == nil {
+		if filepath.Base(path) != everyCommit {
 			labels = Label("full")
 		}
 		It("passes "+filepath.Base(path), labels, func(ctx SpecContext) {
@@ -163,7 +164,7 @@ echo >>"$dir/restores"
 		Expect(must(drill.JudgeAgain(p.out)).Report.Result()).To(Equal(report.Failed))
 	},
 		Entry("that is the first of two", 1, "step 2 (line 3, restore: a)"),
-		Entry("that is the second of two", 2, "step 4 (line 5, restore: b)"),
+		Entry("that is the second of two", Label("full"), 2, "step 4 (line 5, restore: b)"),
 	)
 
 	It("fails if a member loses a write between two faults, although the second destroys its data", func(ctx SpecContext) {
@@ -242,7 +243,7 @@ exec "$real" "$@"
 		Expect(again.Result()).To(Equal(report.Failed))
 	})
 
-	It("fails if a recovery misses a target from the command line", func(ctx SpecContext) {
+	It("fails if a recovery misses a target from the command line", Label("full"), func(ctx SpecContext) {
 		p := processUser().runSteps("kill: m1; heal: m1", "--members", "1", "--rto", "1ms")
 		p.expectExit(ctx, 1)
 		Expect(p.report().Verdict.Outcome).To(Equal(drill.Intact))
