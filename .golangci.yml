@@ -1,4 +1,4 @@
-# golangci-lint v2. Where packages lie is tested by layout_test.go.
+# golangci-lint v2. Where packages lie is tested by e2e/repo/layout_test.go.
 version: "2"
 
 run:

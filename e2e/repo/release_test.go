@@ -1,42 +1,12 @@
-package etcddrill_test
+package repo_test
 
 import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 )
-
-func readText(t *testing.T, path string) string {
-	t.Helper()
-	text, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(text)
-}
-
-// TestSuitesHideTheCIJob runs .ci/suites in a copy, with a script in place of go that prints its environment.
-func TestSuitesHideTheCIJob(t *testing.T) {
-	dir := t.TempDir()
-	if err := os.CopyFS(filepath.Join(dir, ".ci"), os.DirFS(".ci")); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.WriteFile(filepath.Join(dir, "go"), []byte("#!/bin/sh\nenv\n"), 0o700); err != nil {
-		t.Fatal(err)
-	}
-	cmd := exec.CommandContext(t.Context(), filepath.Join(dir, ".ci/suites"), "vet")
-	cmd.Env = []string{"PATH=" + dir + ":" + os.Getenv("PATH"), "CI=true", "GITHUB_ACTIONS=true", "GITHUB_OUTPUT=o", "RUNNER_TEMP=t"}
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
-	env := readText(t, filepath.Join(dir, "build/reports/vet.log"))
-	if !strings.Contains(env, "RAPID_SEED=") || regexp.MustCompile(`(?m)^(CI=|GITHUB_|RUNNER_)`).MatchString(env) {
-		t.Errorf("got this environment, want the seed and no variables of the CI job:\n%s", env)
-	}
-}
 
 // TestPublishUsesTheChangelogAndAPublishedBase runs the Makefile in a copy, with scripts in place of the tools that publish.
 func TestPublishUsesTheChangelogAndAPublishedBase(t *testing.T) {

@@ -1,4 +1,4 @@
-package etcddrill_test
+package repo_test
 
 import (
 	"os"

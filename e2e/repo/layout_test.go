@@ -1,5 +1,4 @@
-// Package etcddrill_test enforces the rules that span packages. docs/developers/architecture.md explains them.
-package etcddrill_test
+package repo_test
 
 import (
 	"encoding/json"
@@ -35,7 +34,7 @@ func layers() [][]string {
 
 // groupOf returns the group of a package, and the index of its layer. The index is -1 if the package is in no group.
 func groupOf(name string) (group string, layer int) {
-	if name == "" || matches(name, []string{"docs"}) { // this package and the manual's programs, which only tests import
+	if name == "" || matches(name, []string{"docs"}) { // the root package and the manual's programs, which only tests import
 		return name, 0
 	}
 	for layer, groups := range layers() {

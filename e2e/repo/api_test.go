@@ -1,4 +1,4 @@
-package etcddrill_test
+package repo_test
 
 import (
 	"flag"
@@ -19,7 +19,7 @@ var update = flag.Bool("update", false, "regenerate "+exportsFile)
 
 const (
 	exportsFile   = "api/exports.txt"
-	updateExports = "go test . -run TestExports -update"
+	updateExports = "go test ./e2e/repo -run TestExports -update"
 )
 
 func TestExports(t *testing.T) {
