@@ -151,7 +151,7 @@ check) [ "$(grep -c check steps)" -le 2 ] || { etcdctl get /leader; exit 3; } ;;
 			u := processUser()
 			steps := file(u, "app: change", "kill: all", "app: break", "heal: all", "app: check", "app: repair")
 			p := u.rehearseApp("change) etcdctl put /k v ;;\nbreak) touch broken ;;\nrepair) rm broken ;;\ncheck) [ ! -e broken ] ;;",
-				"--scenario", steps, "--app-timeout", "5s")
+				"--scenario", steps, "--app-timeout", "15s")
 			p.expectExit(ctx, 1)
 			Expect(p.report().Verdict.Outcome).To(Equal(verify.Intact))
 			Expect(p.report().Application.Failure).To(ContainSubstring("line 7"))

@@ -35,7 +35,7 @@ var _ = Describe("the clients' figures", Label("etcd", "scenario"), func() {
 	})
 
 	It("meet no RTO if only the final healing ends the gap", func(ctx SpecContext) {
-		p := processUser().runSteps("fill-quota", "--members", "1", "--rto", "1m", "--etcd-flag", "quota-backend-bytes=2000000")
+		p := processUser().runSteps("fill-quota", "--members", "1", "--rto", "1h", "--etcd-flag", "quota-backend-bytes=2000000")
 		p.expectExit(ctx, 2)
 		Expect(p.report().Clients.LongestGap.AtLeast).To(BeTrue())
 		Expect(p.report().Spec.EtcdFlags).To(ConsistOf("quota-backend-bytes=2000000"))

@@ -194,7 +194,7 @@ func (o *outage) lostWrites(ctx context.Context) (lost []int64) {
 	}
 	for _, h := range o.hosts {
 		if h.isRunning() {
-			Eventually(ctx, h.loadKeys).WithTimeout(time.Minute).Should(Equal(first), "the data of %s", h.name)
+			Eventually(ctx, h.loadKeys).Should(Equal(first), "the data of %s", h.name)
 		}
 	}
 	for key, revision := range o.ledger {

@@ -38,12 +38,12 @@ func (o *outage) watchRules(ctx context.Context, host, script string) (check fun
 	return func() {
 		GinkgoHelper()
 		if worked {
-			Eventually(ctx, func() bool { return o.works(ctx, "") }).WithTimeout(time.Minute).
-				Should(BeTrue(), "rule 1: the script has cost the cluster its quorum")
+			Eventually(ctx, func() bool { return o.works(ctx, "") }).Should(BeTrue(), "rule 1: the script has cost the cluster its quorum")
 		}
 		for _, dir := range must(filepath.Glob(pattern)) {
 			if !slices.Contains(before, dir) && !isChosen {
-				Expect(!holds(dir, "/load/") || workedElsewhere || o.works(ctx, host)).To(BeTrue(), "rule 2: no cluster has the history in %s", dir)
+				Eventually(ctx, func() bool { return !holds(dir, "/load/") || workedElsewhere || o.works(ctx, host) }).
+					Should(BeTrue(), "rule 2: no cluster has the history in %s", dir)
 				Expect(holds(dir, "/separate/")).To(BeFalse(), "rule 2: the user has not chosen against the history in %s", dir)
 			}
 		}

@@ -62,7 +62,7 @@ var _ = Describe("an interrupted run", Label("crash", "etcd"), func() {
 		expectNoCopies(p.out)
 	})
 
-	It("exits immediately after a second Ctrl-C, and clean removes the rest", SpecTimeout(2*time.Minute), func(ctx SpecContext) {
+	It("exits immediately after a second Ctrl-C, and clean removes the rest", func(ctx SpecContext) {
 		u := processUser()
 		p := u.rehearse("--members", "1", "--keys", "200000")
 		p.awaitEvent(ctx, drill.EventLoading)

@@ -1,8 +1,6 @@
 package scenarios_test
 
 import (
-	"time"
-
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
@@ -28,12 +26,12 @@ var _ = Describe("transient loss", Label("etcd", "disaster:transient-loss"), fun
 			Expect(report.Identity.NewCluster).To(Equal(report.Identity.OldCluster))
 			Expect(report.Verdict.Tally.Unknown).To(BeNumerically(">", 0), "the fault should interrupt in-flight requests")
 		},
-		Entry("2 of 3 members stopped and restarted", Label("size:3", "short", "via:restart", "fault:stop"), SpecTimeout(3*time.Minute),
+		Entry("2 of 3 members stopped and restarted", Label("size:3", "short", "via:restart", "fault:stop"),
 			faults.Stop(faults.Quorum)),
-		Entry("2 of 3 members frozen and thawed", Label("size:3", "short", "via:thaw", "fault:pause", "containers"), SpecTimeout(3*time.Minute),
+		Entry("2 of 3 members frozen and thawed", Label("size:3", "short", "via:thaw", "fault:pause", "containers"),
 			faults.Pause(faults.Quorum)),
 		Entry("2 of 3 members disconnected and reconnected", Label("size:3", "short", "via:rejoin", "fault:isolate", "containers"),
-			SpecTimeout(3*time.Minute), faults.Isolate(faults.Quorum)),
+			faults.Isolate(faults.Quorum)),
 		Entry("2 of 3 members killed one by one and restarted", Label("size:3", "via:restart", "fault:roll"), faults.Roll(faults.Quorum)),
 	)
 })

@@ -54,7 +54,7 @@ func expectRenewable(ctx context.Context, client *clientv3.Client, l ledger.Leas
 	renew := func() (*clientv3.LeaseKeepAliveResponse, error) {
 		return client.KeepAliveOnce(ctx, clientv3.LeaseID(l.ID))
 	}
-	Eventually(ctx, renew).WithTimeout(time.Minute).Should(HaveField("TTL", l.TTL)) // the client does not retry streams
+	Eventually(ctx, renew).Should(HaveField("TTL", l.TTL)) // the client does not retry streams
 }
 
 // expectRevocable revokes a lease, and checks that this deletes its keys.

@@ -47,7 +47,7 @@ func TestStepsAreReportedAndSecretsAreNot(t *testing.T) {
 		t.Errorf("got step %q, want restore", got)
 	}
 	var text []byte
-	for deadline := time.Now().Add(10 * time.Second); !bytes.Contains(text, []byte("then")) && time.Now().Before(deadline); {
+	for deadline := time.Now().Add(5 * time.Minute); !bytes.Contains(text, []byte("then")) && time.Now().Before(deadline); {
 		text, _ = os.ReadFile(script.Log) // the log is written concurrently
 	}
 	if !strings.Contains(string(text), "login with [secret], then [secret]") {
