@@ -136,6 +136,8 @@ func TestShardsSplitOneSequence(t *testing.T) {
 }
 
 func TestSequencesAreValidAndReplayable(t *testing.T) {
+	etcdtest.SkipIfShort(t)
+	t.Parallel()
 	oldMachine := explore.Machine{Abilities: capableMachine.Abilities, EtcdVersions: []string{"3.5.21"}}
 	for _, fixed := range []string{"", "--members 1", "--members 2 --load heavy", "--auth=false --value-size 4Ki --etcd-flag max-wals=3"} {
 		for _, machine := range []explore.Machine{capableMachine, oldMachine} {
