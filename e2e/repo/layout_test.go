@@ -362,9 +362,16 @@ func TestViolationsAreDetected(t *testing.T) {
 	}
 }
 
+// listings caches the results of list by their flags, because each call takes a second. No test in this package runs in parallel.
+var listings = map[string][]listed{}
+
 // list runs `go list` with the given flags on all packages of the module.
 func list(t *testing.T, flags ...string) []listed {
 	t.Helper()
+	key := strings.Join(flags, " ")
+	if packages, ok := listings[key]; ok {
+		return packages
+	}
 	const fields = "-json=ImportPath,Name,Dir,Export,GoFiles,Imports,Deps,TestImports,XTestImports"
 	command := exec.CommandContext(t.Context(), "go", slices.Concat([]string{"list", fields}, flags, []string{"./..."})...)
 	out, err := command.Output()
@@ -379,6 +386,7 @@ func list(t *testing.T, flags ...string) []listed {
 	for decoder := json.NewDecoder(strings.NewReader(string(out))); ; {
 		var p listed
 		if err := decoder.Decode(&p); errors.Is(err, io.EOF) {
+			listings[key] = packages
 			return packages
 		} else if err != nil {
 			t.Fatalf("read list of packages: %v", err)
