@@ -56,7 +56,7 @@ func (s *runState) runCrashTest(ctx context.Context, origin dataOrigin) error {
 	if err != nil {
 		return fmt.Errorf("crash test: %w", err)
 	}
-	err = test.recordViolation(test.run(ctx))
+	err = test.recordViolation(untilFatalCrash(ctx, test.cluster, test.run))
 	if exits := readiness.UnexpectedExits(ctx, d.clusters); err != nil && ctx.Err() == nil && len(exits) > 0 {
 		err = test.record(readiness.ExitIncident(exits, err))
 	}

@@ -35,3 +35,14 @@ func TestUnreadableStateMentionsSlowDisk(t *testing.T) {
 		}
 	}
 }
+
+func TestStatesAreNotAwaitedAfterAMajorityHasExited(t *testing.T) {
+	cluster := stubMembers(t, map[string]*stubNode{"m1": {}, "m2": {exited: true}, "m3": {exited: true}})
+	members := make([]verify.Member, 3)
+	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+	defer cancel()
+	collect.Reader{Dir: artifacts.Folder(t.TempDir())}.States(ctx, cluster, members, time.Now())
+	if ctx.Err() != nil || !strings.Contains(members[0].Unread, "quorum") {
+		t.Errorf("got the reason %q, want the loss of quorum", members[0].Unread)
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"strings"
+	"testing"
 
 	"github.com/etcd-drill/etcd-drill/harness"
 )
@@ -69,4 +70,19 @@ func (n *stubNode) Endpoint(context.Context) (harness.Endpoint, error) {
 
 func (n *stubNode) Logs(context.Context) (io.ReadCloser, error) {
 	return io.NopCloser(strings.NewReader(cmp.Or(n.logs, stubLogLine+"\n"))), nil
+}
+
+// stubMembers returns a cluster of the nodes, which are named m1, m2 and so on, with the given etcd flags.
+func stubMembers(t *testing.T, nodes map[string]*stubNode, args ...string) *harness.Cluster {
+	t.Helper()
+	site := &stub{nodes: nodes}
+	layout, err := harness.NewLayout(site, len(nodes), "token")
+	if err != nil {
+		t.Fatal(err)
+	}
+	cluster, err := harness.Prepare(t.Context(), site, harness.ClusterSpec{Layout: layout, Args: args})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return cluster
 }

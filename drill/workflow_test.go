@@ -23,16 +23,7 @@ import (
 // stubCluster returns a cluster that consists of the given node.
 func stubCluster(t *testing.T, node *stubNode) *harness.Cluster {
 	t.Helper()
-	site := &stub{nodes: map[string]*stubNode{"m1": node}}
-	layout, err := harness.NewLayout(site, 1, "token")
-	if err != nil {
-		t.Fatal(err)
-	}
-	cluster, err := harness.Prepare(t.Context(), site, harness.ClusterSpec{Layout: layout})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return cluster
+	return stubMembers(t, map[string]*stubNode{"m1": node})
 }
 
 // A backup check has no original cluster, so it never logs EventReady.

@@ -20,6 +20,8 @@ const convergeLimit = 15 * time.Second
 // Revisions that still differ after every member has caught up remain in the evidence, and the verifier reports them. A member that does
 // not catch up or respond is an error, because its revision proves nothing.
 func refreshRevisions(ctx context.Context, cluster *harness.Cluster, members []verify.Member) error {
+	ctx, cancel := untilQuorumExits(ctx, cluster)
+	defer cancel()
 	condition := await.Condition{Name: "all members to reach the same revision", Interval: 100 * time.Millisecond, Timeout: convergeLimit}
 	converge := func(ctx context.Context) error {
 		return await.Until(ctx, condition, func(ctx context.Context) error { return readRevisions(ctx, cluster, members) })

@@ -179,6 +179,8 @@ func pollOldMember(ctx context.Context, probe *harness.Probe, fence *verify.Fenc
 // sendPeerRequests sends peer requests to a new member, with the old cluster ID and, as a control, with the new ID. It stores the HTTP
 // status codes in result. The status of a request that gets no response remains 0.
 func (c FenceCheck) sendPeerRequests(ctx context.Context, m *harness.Member, result *verify.FenceAnswer) {
+	ctx, cancel := untilExit(ctx, m)
+	defer cancel()
 	// The member logs each rejected request before it responds, so a slow disk delays it.
 	statusOf := func(send func(context.Context, identity.ClusterID, string) (harness.PeerAnswer, error), as identity.ClusterID) int {
 		resp, err := await.Get(ctx, Request(m, "peer response"), func(ctx context.Context) (harness.PeerAnswer, error) {

@@ -3,6 +3,7 @@ package collect
 import (
 	"context"
 	"fmt"
+	"sync/atomic"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
@@ -60,6 +61,24 @@ func untilExit(ctx context.Context, m *harness.Member) (context.Context, context
 			cancel(fmt.Errorf("nothing is listening on %s", endpoint.Client))
 		}
 	}()
+	return ctx, func() { cancel(nil) }
+}
+
+// untilQuorumExits returns a context that is canceled when too few of the members are running for quorum. The remaining members still
+// respond, but every request that goes through Raft would time out.
+func untilQuorumExits(ctx context.Context, cluster *harness.Cluster) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	var exits atomic.Int64
+	for _, m := range cluster.Members() {
+		go func() {
+			memberCtx, release := untilExit(ctx, m)
+			defer release()
+			<-memberCtx.Done()
+			if int(exits.Add(1)) > harness.TolerableLoss(cluster.Size()) {
+				cancel(fmt.Errorf("too few members are running for quorum: %w", context.Cause(memberCtx)))
+			}
+		}()
+	}
 	return ctx, func() { cancel(nil) }
 }
 

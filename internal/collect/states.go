@@ -18,10 +18,12 @@ import (
 //
 // Some of the requests go through Raft, so do not call States while FenceCheck runs a member of the old cluster.
 func (r Reader) States(ctx context.Context, cluster *harness.Cluster, members []verify.Member, since time.Time) {
+	quorumCtx, release := untilQuorumExits(ctx, cluster)
+	defer release()
 	var wg sync.WaitGroup
 	for i, m := range cluster.Members() {
 		wg.Go(func() {
-			memberCtx, cancel := untilExit(ctx, m)
+			memberCtx, cancel := untilExit(quorumCtx, m)
 			defer cancel()
 			request := Request(m, "leases, users and alarms")
 			request.FirstAttempt = await.DefaultPatience // there can be many leases, and the client retries each request itself
