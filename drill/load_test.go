@@ -57,3 +57,19 @@ func TestAwaitFilledFailsWhenAllMembersExit(t *testing.T) {
 		})
 	}
 }
+
+func TestSecondStartLoadIsAUsageError(t *testing.T) {
+	d := openTestDrill(t)
+	d.digestKey = []byte("key")
+	d.opts.Progress = func(func() string) {}
+	cluster := stubCluster(t, &stubNode{})
+	for _, want := range []error{nil, ErrUsage} {
+		workload, err := d.StartLoad(t.Context(), cluster, load.Puts)
+		if err == nil {
+			_, err = workload.Stop(t.Context())
+		}
+		if !errors.Is(err, want) {
+			t.Fatalf("got %v, want %v", err, want)
+		}
+	}
+}
