@@ -131,8 +131,7 @@ func (c cluster) unknown() (string, []Step) {
 	case c.mayBeDetached():
 		return c.resolveDoubt()
 	case len(c.strangers()) > 0:
-		return fmt.Sprintf("The listed members are healthy, but none of them responds at %s.", series(c.strangers())),
-			[]Step{{Text: "Check the URLs. If they are correct, run `etcd-drill diagnose` on those hosts."}}
+		return c.describeStrangers()
 	}
 	return "The cluster has quorum, but its alarms cannot be read without a login.",
 		[]Step{{Text: "Add --user with a user that has the root role."}}

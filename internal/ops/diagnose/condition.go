@@ -222,14 +222,3 @@ func (c cluster) unlinked(m Member) members {
 		return m.response.Links != nil && other.ID != m.ID && !m.response.Links[other.ID]
 	})
 }
-
-// strangers returns the URLs that the user has specified, and at which no member of this cluster has responded.
-func (c cluster) strangers() []string {
-	return slices.DeleteFunc(slices.Clone(c.URLs), func(url string) bool {
-		r := c.Responses[url]
-		if r.Err == nil {
-			return viewOf(r).agrees(c.view)
-		}
-		return r.Quorum || isIntermediary(r.Err)
-	})
-}
