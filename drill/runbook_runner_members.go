@@ -94,11 +94,8 @@ func (r *runbookRunner) recordMembers(statuses []verify.MemberStatus) {
 	for _, cluster := range d.clusters {
 		oldIDs = slices.Concat(oldIDs, collect.MemberIDs(cluster))
 	}
-	runbookLines := exitcause.FatalLines(d.folder.RunbookLog())
+	runbookLines := r.loggedErrors()
 	hasFailed := r.result.ExitCode != 0
-	if hasFailed {
-		runbookLines = append(runbookLines, exitcause.LastCommandError(d.folder.RunbookLog())...)
-	}
 	for i, m := range r.handover.Members {
 		status := &statuses[i]
 		status.PlannedPeerURL = m.PeerURL
@@ -118,6 +115,25 @@ func (r *runbookRunner) recordMembers(statuses []verify.MemberStatus) {
 		}
 	}
 	r.result.Note(statuses)
+}
+
+// loggedErrors returns the errors in the runbook's output that can explain a failure, each prefixed with the log's name. Unless every
+// member was restored, they include the last failed command, even if the runbook went on and caused further errors.
+func (r *runbookRunner) loggedErrors() []string {
+	log := r.drill.folder.RunbookLog()
+	lines := exitcause.FatalLines(log)
+	if r.result.ExitCode != 0 {
+		lines = append(lines, exitcause.LastCommandError(log)...)
+	}
+	output, _ := os.ReadFile(log) // a game day has no log
+	failed := verify.LastFailedCommand(exitcause.ToolErrors(string(output))...)
+	if failed == "" || r.loggedRestores() >= len(r.handover.Members) {
+		return lines
+	}
+	if line := filepath.Base(log) + ": " + failed; !slices.Contains(lines, line) {
+		lines = slices.Insert(lines, 0, line)
+	}
+	return lines
 }
 
 // mentionsAddress reports whether an etcd log line contains one of the member's addresses, as in "listen tcp 127.0.0.1:2380: bind: ...".
@@ -141,7 +157,7 @@ func (r *runbookRunner) recordOldProcesses() {
 		}
 		status := result.Members[i]
 		addressInUse := slices.ContainsFunc(status.Log, func(line string) bool { return mentionsAddress(line, m) })
-		blockedRestoredMember := addressInUse && r.loggedRestore()
+		blockedRestoredMember := addressInUse && r.loggedRestores() > 0
 		if status.InBackup && (status.Fault != "" || blockedRestoredMember) {
 			result.StillOld = append(result.StillOld, m.Name)
 			result.Missing = slices.DeleteFunc(result.Missing, func(name string) bool { return name == m.Name })
@@ -149,11 +165,11 @@ func (r *runbookRunner) recordOldProcesses() {
 	}
 }
 
-// loggedRestore reports whether the runbook's output contains the message that etcdutl logs after a successful restore
+// loggedRestores returns how often the runbook's output contains the message that etcdutl logs after a successful restore
 // (etcdutl/snapshot/v3_snapshot.go, Restore).
-func (r *runbookRunner) loggedRestore() bool {
+func (r *runbookRunner) loggedRestores() int {
 	output, _ := os.ReadFile(r.drill.folder.RunbookLog()) // a game day has no log
-	return bytes.Contains(output, []byte("restored snapshot"))
+	return bytes.Count(output, []byte("restored snapshot"))
 }
 
 // resourceLimitError returns an error if the runbook or one of its members failed and their logs show a resource limit of the test machine.

@@ -1,6 +1,7 @@
 package verify
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -42,13 +43,31 @@ func remedyFor(line string) string {
 	return ""
 }
 
-// lastError returns the last error in the runbook's output, or "" if none was recorded.
+// notFromCommand matches etcd's own fatal errors, and the errors of a client that waits for a cluster. Both can follow from a failed
+// restore, and a correct runbook may log the latter.
+var notFromCommand = regexp.MustCompile(`^(fatal|panic)|unhealthy cluster|deadline exceeded|rpc error|etcdserver: |dial tcp`)
+
+// LastFailedCommand returns the last of a runbook's errors that shows one of its commands to be wrong, or "" if there is none.
+func LastFailedCommand(logged ...string) string {
+	for _, line := range slices.Backward(logged) {
+		if !notFromCommand.MatchString(line) {
+			return line
+		}
+	}
+	return ""
+}
+
+// lastError returns the error of the runbook's last failed command, or else the last error in its output, or "" if none was recorded.
 func (r ExternalRecovery) lastError() string {
 	for _, m := range r.Members {
-		for _, line := range slices.Backward(m.Log) {
+		var logged []string
+		for _, line := range m.Log {
 			if text, found := strings.CutPrefix(line, runbookLog); found {
-				return text
+				logged = append(logged, text)
 			}
+		}
+		if len(logged) > 0 {
+			return cmp.Or(LastFailedCommand(logged...), logged[len(logged)-1])
 		}
 	}
 	return ""
@@ -56,7 +75,10 @@ func (r ExternalRecovery) lastError() string {
 
 // failedOnMovedCommand reports whether the command that MovedToEtcdutl is about is the only sign of why no data was restored.
 func (r ExternalRecovery) failedOnMovedCommand() bool {
-	hasData := func(m MemberStatus) bool { return m.Revision > emptyStore+int64(len(r.Members)) }
+	hasData := func(m MemberStatus) bool {
+		isOldMember := m.InBackup && m.Fault != ""
+		return !isOldMember && m.Revision > emptyStore+int64(len(r.Members))
+	}
 	hasOtherError := r.lastError() != "" && !strings.Contains(r.lastError(), "unknown flag")
 	return slices.Contains(r.Warnings, MovedToEtcdutl) && !hasOtherError && !slices.ContainsFunc(r.Members, hasData)
 }
@@ -101,17 +123,21 @@ func (r ExternalRecovery) exitRemedy() string {
 }
 
 // afterExit returns a copy of the explanation that starts with the runbook's failure. If the runbook has exited with code 0, an error in
-// its output may have been expected, so it is mentioned only if it is a familiar one and the cluster is empty. e may be nil.
+// its output may have been expected, so it is mentioned only if it can explain why members lack the backup's data. e may be nil.
 func (e *Explanation) afterExit(r ExternalRecovery) *Explanation {
-	remedy := r.knownRemedy()
-	explainsEmpty := e.Is(ConditionEmpty) && remedy != ""
-	if e == nil || r.ExitCode == 0 && !explainsEmpty || strings.Contains(e.Text, r.describeExit()) {
+	commandFailed := r.failedOnMovedCommand() || LastFailedCommand(r.lastError()) != ""
+	mayBeUnrestored := e.Is(ConditionEmpty, ConditionSeparate, ConditionMixed, ConditionOldData)
+	isCause := commandFailed && mayBeUnrestored || e.Is(ConditionEmpty) && r.knownRemedy() != ""
+	if e == nil || r.ExitCode == 0 && !isCause || strings.Contains(e.Text, r.describeExit()) {
 		return e
 	}
 	extended := *e
 	extended.Text = r.describeExit() + "; " + e.Text
-	if explainsEmpty {
-		extended.Next = remedy
+	switch {
+	case isCause && e.Is(ConditionOldData): // a second mistake, which the failed command does not explain
+		extended.Next = r.exitRemedy() + " " + e.Next
+	case isCause:
+		extended.Next = r.exitRemedy()
 	}
 	return &extended
 }

@@ -165,6 +165,13 @@ func TestALoggedErrorComesFirstAndSelectsTheNextStep(t *testing.T) {
 			w.ev.Runbook.Members = []MemberStatus{{Name: "m1", Log: []string{runbookLog + line}}}
 		}
 	}
+	unrestored := func(line string) func(*world) { // m1 has survived, and the others have started empty
+		return func(w *world) {
+			log := []string{runbookLog + line, runbookLog + "fatal: discovery failed: bind: address already in use"}
+			w.respondWith(MemberStatus{Name: "m1", Cluster: 1, Member: 11, Revision: 900, InBackup: true, Fault: "no first write", Log: log},
+				MemberStatus{Name: "m2", Cluster: 2, Member: 21, Leader: 21, Revision: 2, Log: log[:1]})
+		}
+	}
 	moved := func(breakIt func(*world)) func(*world) {
 		return func(w *world) {
 			w.ev.Runbook.Warnings = []string{MovedToEtcdutl}
@@ -186,6 +193,10 @@ func TestALoggedErrorComesFirstAndSelectsTheNextStep(t *testing.T) {
 		{1, moved(down(runbookLog + "Error: unknown flag: --data-dir")), noSuchCommand, "`etcdutl snapshot restore`"},
 		{0, moved(func(w *world) { w.startAt(1) }), noSuchCommand, "`etcdutl snapshot restore`"},
 		{1, moved(down(runbookLog + "Error: something new")), "a.sh exited", "printed this error"},
+		{0, moved(unrestored("Error: unknown flag: --name")), noSuchCommand, "`etcdutl snapshot restore`"},
+		{0, unrestored("Error: something new"), `a.sh logged "Error: something new"`, "printed this error"},
+		{0, unrestored("Error: unhealthy cluster"), "the members form separate clusters", "--initial-cluster-token"},
+		{0, moved(func(w *world) { w.ev.Runbook.StillOld = []string{"m1"} }), noSuchCommand, "instead. Stop every old member"},
 		{2, up(7, "Error: unhealthy cluster"), "a.sh exited with code 2", "newest backup"},
 	} {
 		w := newWorld(seeded(3), ordinary)

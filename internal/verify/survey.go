@@ -39,8 +39,9 @@ func LargestCluster(members []MemberStatus) (largest []MemberStatus) {
 		responding := 0
 		for _, m := range members {
 			duplicate := slices.ContainsFunc(cluster, func(other MemberStatus) bool { return other.Member == m.Member })
+			isTwin := m.Member == first.Member && m.Name != first.Name // it gets its own turn
 			sameCluster := m.Leader != 0 && m.Cluster == first.Cluster && m.Leader == first.Leader
-			if !sameCluster || duplicate {
+			if !sameCluster || duplicate || isTwin {
 				continue
 			}
 			cluster = append(cluster, m)

@@ -12,3 +12,15 @@ func TestRecoveredPositionIgnoresASurvivorThatFollowsTheRestoredLeader(t *testin
 		t.Errorf("RecoveredPosition() = %+v, want %+v", got, want)
 	}
 }
+
+// A missing member would be awaited until the timeout.
+func TestTwinWithoutTheFirstWriteIsNotMissing(t *testing.T) {
+	var run ExternalRecovery
+	run.Note([]MemberStatus{
+		{Name: "m1", Cluster: 2, Member: 21, Leader: 21, Fault: "the member has not applied the first write"},
+		{Name: "m2", Cluster: 2, Member: 21, Leader: 21},
+	})
+	if len(run.Missing) > 0 || len(run.Apart) != 1 || run.Apart[0] != "m1" {
+		t.Errorf("got %v missing and %v apart, want only m1 apart", run.Missing, run.Apart)
+	}
+}
