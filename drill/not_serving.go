@@ -53,11 +53,31 @@ func (r Recovery) describeClusterID(foreign *harness.ForeignAnswerError) (verify
 		return verify.StaleID, fmt.Sprintf("the restored members have the old cluster ID %s instead of the planned ID %s. "+
 			"The restore ignored --initial-cluster-token, so a member of the old cluster could rejoin", foreign.From, r.Plan.ClusterID)
 	case r.runbook == nil && foreign.AskedCluster == r.Plan.ClusterID && r.Plan.Route.NeedsSource():
-		return verify.WrongID, fmt.Sprintf("the restored cluster has the ID %s, but the --initial-cluster-token and --initial-cluster "+
+		return verify.WrongID, fmt.Sprintf("the restored members have the cluster ID %s, but the --initial-cluster-token and --initial-cluster "+
 			"that etcdutl was given result in the ID %s", foreign.From, foreign.AskedCluster)
 	}
 	return verify.WrongID, fmt.Sprintf("member %s responds with the cluster ID %s instead of %s",
 		foreign.Member, foreign.From, foreign.AskedCluster)
+}
+
+// clusterIDError replaces the text of an error that an unexpected cluster ID has caused, which repeats that cause for every member.
+type clusterIDError struct {
+	text  string
+	cause error
+}
+
+func (e *clusterIDError) Error() string { return e.text }
+
+func (e *clusterIDError) Unwrap() error { return e.cause }
+
+// explainClusterID returns err, which describes only the cluster ID if that differs from the plan's.
+func explainClusterID(plan recovery.Plan, err error) error {
+	foreign, ok := errors.AsType[*harness.ForeignAnswerError](err)
+	if !ok {
+		return err
+	}
+	_, text := Recovery{Plan: plan}.describeClusterID(foreign)
+	return &clusterIDError{text: text, cause: err}
 }
 
 // describeStatuses describes the members of a cluster that does not accept writes.

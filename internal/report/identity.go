@@ -2,6 +2,7 @@ package report
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/etcd-drill/etcd-drill/internal/verify"
@@ -19,6 +20,9 @@ func (r Report) identityLines() []string {
 	switch {
 	case newID == oldID || r.Runbook != nil && r.Runbook.Old:
 		short, parts = "same", []string{newID.String()}
+	case slices.ContainsFunc(r.Verdict.Findings, func(f verify.Finding) bool { return f.Kind == verify.StaleID }):
+		// oldID is only the first cluster's, so a difference does not show that the ID is new.
+		short, parts = "observed", []string{newID.String(), "reuses IDs of an earlier cluster"}
 	case oldID == 0: // a backup has no cluster ID, so only its member IDs can show that the cluster is new
 		parts = []string{newID.String()}
 		if state := r.claimState("identity"); state != verify.Proved && state != verify.Assumed {

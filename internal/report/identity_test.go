@@ -34,6 +34,12 @@ func TestClusterIDLineClaimsOnlyWhatWasObserved(t *testing.T) {
 		"wrong ID":    {withClaim("identity", verify.Disproved), newID + "identity check failed; old member fenced off; snapshot hash checked"},
 		"restart":     {func(r *report.Report) { r.Identity.NewCluster, r.Plan, r.Fence = 1, nil, nil }, "same      1"},
 		"no recovery": {func(r *report.Report) { r.Identity.NewCluster = 0 }, ""},
+		"second restore": {
+			func(r *report.Report) {
+				r.Verdict.Findings = []verify.Finding{{Kind: verify.StaleID, Outcome: verify.Damaged}}
+			},
+			"observed  2; reuses IDs of an earlier cluster; old member fenced off; snapshot hash checked",
+		},
 		"check of a file": {func(r *report.Report) {
 			r.Backup, r.Fence, r.Identity.OldCluster = &report.Backup{}, nil, 0
 			withClaim("identity", verify.Proved)(r)
