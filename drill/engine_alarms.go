@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
+	"github.com/dustin/go-humanize/english"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -26,22 +28,39 @@ import (
 func (e *engine) prepareForAlarms(step scenario.Step) []BootOption {
 	h := e.history
 	backup := h.recovery.Source
-	quota := h.drill.spec.QuotaBytes()
-	mayHaveFilledUp := quota > 0 && len(backup.Alarms) > 0 // an application can do that without a step
+	mayHaveFilledUp := h.drill.hasHadQuota() && len(backup.Alarms) > 0 // an application can do that without a step
 	if !e.state.MayInheritAlarm(step) && !mayHaveFilledUp {
 		return nil
 	}
-	// A compaction would also make room, but would remove the history before it has been verified. Later histories inherit the spec.
-	if sufficient := 2 * backup.SizeBytes; quota > 0 && sufficient > quota {
-		h.drill.spec.EtcdFlags += fmt.Sprintf(" quota-backend-bytes=%d", sufficient)
-		h.warn("the backup is too large for a quota of %d bytes, so the cluster was restored with --quota-backend-bytes=%d", quota, sufficient)
-	}
-	return []BootOption{BeforeFirstWrite(h.disarmInherited)}
+	// A compaction would also make room, but would remove the history before it has been verified.
+	raised := e.raiseQuota(2 * backup.SizeBytes)
+	others := h.recovery.Plan.Warnings
+	h.recovery.Plan.Warnings = slices.Concat(others, alarmWarning(nil, raised))
+	return []BootOption{BeforeFirstWrite(func(ctx context.Context, newCluster *RestoredCluster) error {
+		err := h.disarmInherited(ctx, newCluster)
+		h.recovery.Plan.Warnings = slices.Concat(others, alarmWarning(newCluster.Disarmed, raised))
+		return err
+	})}
 }
 
-// warn adds a warning to the plan of the history's recovery.
-func (h *scenarioHistory) warn(format string, args ...any) {
-	h.recovery.Plan.Warnings = append(h.recovery.Plan.Warnings, fmt.Sprintf(format, args...))
+// alarmWarning returns at most one warning about what a recovery had to do before its first write. raised is the result of raiseQuota.
+func alarmWarning(disarmed []ledger.Alarm, raised string) []string {
+	var alarms, sentences []string
+	for _, alarm := range disarmed {
+		alarms = append(alarms, "the "+alarm.Type+" alarm")
+	}
+	slices.Sort(alarms)
+	if alarms = slices.Compact(alarms); len(alarms) > 0 { // every member may have raised the same alarm
+		sentences = append(sentences, fmt.Sprintf("the recovered cluster served reads, but rejected writes until %s %s disarmed",
+			english.WordSeries(alarms, "and"), english.PluralWord(len(alarms), "was", "were")))
+	}
+	if raised != "" {
+		sentences = append(sentences, raised)
+	}
+	if len(sentences) == 0 {
+		return nil
+	}
+	return []string{strings.Join(sentences, ". ")}
 }
 
 // disarmInherited checks that every member obeys the new cluster's alarms, and then disarms them. After a restore, the verification
@@ -64,13 +83,7 @@ func (h *scenarioHistory) disarmInherited(ctx context.Context, newCluster *Resto
 			return err
 		}
 	}
-	if err := d.Disarm(ctx, newCluster); err != nil {
-		return err
-	}
-	for _, alarm := range newCluster.Disarmed {
-		h.warn("the recovered cluster served reads, but rejected writes until the %s alarm of member %s was disarmed", alarm.Type, alarm.Member)
-	}
-	return nil
+	return d.Disarm(ctx, newCluster)
 }
 
 // checkObeys returns a *verify.ViolationError unless the member rejects a put because of one of the alarms, and serves a linearizable read

@@ -3,10 +3,52 @@ package drill
 import (
 	"context"
 	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/dustin/go-humanize/english"
 
 	"github.com/etcd-drill/etcd-drill/internal/act/request"
 	"github.com/etcd-drill/etcd-drill/internal/collect"
 )
+
+// quotaWith returns the quota of a member that has the given flags from steps, or 0 if no flag limits its database.
+func (d *Drill) quotaWith(stepFlags []string) int64 {
+	settings := slices.Concat(d.opts.EtcdArgs, d.spec.EtcdArgs(), stepFlags) // in the order of the member's command line
+	for i, arg := range settings {
+		settings[i] = strings.TrimLeft(arg, "-")
+	}
+	return Spec{EtcdFlags: strings.Join(settings, " ")}.QuotaBytes()
+}
+
+// hasHadQuota reports whether any of a scenario's members has run with a quota. Its alarm outlasts the flag.
+func (d *Drill) hasHadQuota() bool {
+	setsQuota := func(stepFlags []string) bool { return d.quotaWith(stepFlags) > 0 }
+	return setsQuota(nil) || slices.ContainsFunc(slices.Collect(maps.Values(d.installer.flags)), setsQuota)
+}
+
+// raiseQuota raises every quota that is below the sufficient one, for the planned recovery and the rest of the scenario. It returns a
+// sentence about the recovered members that this affects, or "" if there are none.
+func (e *engine) raiseQuota(sufficient int64) string {
+	d := e.history.drill
+	plan := e.installer.plan
+	isTooSmall := func(stepFlags []string) bool {
+		quota := d.quotaWith(stepFlags)
+		return quota > 0 && quota < sufficient
+	}
+	affected := slices.DeleteFunc(plan.Members(), func(name string) bool { return !isTooSmall(plan.FlagsOf(name)) })
+	if isTooSmall(nil) {
+		d.spec.EtcdFlags += fmt.Sprintf(" quota-backend-bytes=%d", sufficient) // later histories inherit the spec
+	}
+	plan.RaiseOwnQuotas(sufficient)
+	e.state.RaiseOwnQuotas(sufficient)
+	if len(affected) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("%s %s restored with --quota-backend-bytes=%d, because the backup exceeds half of the configured quota",
+		english.WordSeries(affected, "and"), english.PluralWord(len(affected), "was", "were"), sufficient)
+}
 
 // putFillerFunc puts a value of about the given size through the filling's client, which is connected to the named leader.
 type putFillerFunc func(ctx context.Context, filling request.Filling, leader string, bytes int) error
@@ -24,7 +66,7 @@ func (e *engine) fillQuota(ctx context.Context, put putFillerFunc) error {
 	defer client.Close() //nolint:errcheck // all requests have completed by then
 	filling := request.Filling{
 		Client:     client,
-		QuotaBytes: e.history.drill.spec.QuotaBytes(), // a restore may have raised it
+		QuotaBytes: e.history.drill.quotaWith(e.state.FlagsOf(leader)), // a restore may have raised it
 		Timeout:    e.drill.opts.ReadyWithin,
 	}
 	filling.Put = func(ctx context.Context, bytes int) error { return put(ctx, filling, leader, bytes) }

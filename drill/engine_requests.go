@@ -26,7 +26,7 @@ func newSender(d *Drill, users request.Users) *request.Sender {
 		second, secondErr := d.places().Place("unused")
 		return []string{first.PeerURL, second.PeerURL}, errors.Join(firstErr, secondErr)
 	}
-	cfg := request.Config{Root: d.root, Timeout: d.opts.ReadyWithin, LearnerURLs: learnerURLs, HasQuota: d.spec.QuotaBytes() > 0}
+	cfg := request.Config{Root: d.root, Timeout: d.opts.ReadyWithin, LearnerURLs: learnerURLs, HasQuota: d.hasHadQuota}
 	return request.New(cfg, users)
 }
 
@@ -92,8 +92,10 @@ func (e *engine) compareStateNow(ctx context.Context) error {
 	comparison := request.Comparison{Cluster: e.cluster, InSync: e.members(inSync), Rebuilt: e.members(without(h.rebuilt, behind))}
 	h.rebuilt = nil // the others are added again when they catch up
 	h.hasUncheckedRequests = false
-	err := h.requests.Compare(collecting(ctx, "states"), comparison)
-	return errors.Join(e.blameIfHung(ctx, err), e.describeDivergence(ctx, err))
+	return untilFatalCrash(ctx, e.cluster, func(ctx context.Context) error {
+		err := h.requests.Compare(collecting(ctx, "states"), comparison)
+		return errors.Join(e.blameIfHung(ctx, err), e.describeDivergence(ctx, err))
+	})
 }
 
 // blameIfHung returns err. After a timeout, it adds the finding for a member in sync that no longer serves reads, if there is one.

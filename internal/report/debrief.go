@@ -66,7 +66,7 @@ func (r Report) avoidableLosses() []AvoidableLoss {
 // hazards returns the verdict's hazards, without those about an external recovery that the answers already cover.
 func (r Report) hazards() []verify.Finding {
 	if r.Runbook == nil {
-		return r.Verdict.Hazards
+		return slices.DeleteFunc(slices.Clone(r.Verdict.Hazards), r.Plan.warnsOfAlarm)
 	}
 	explainsLoss := len(r.avoidableLosses()) > 0 || r.uncountedLoss() != ""
 	return slices.DeleteFunc(slices.Clone(r.Verdict.Hazards), func(f verify.Finding) bool {
@@ -74,6 +74,13 @@ func (r Report) hazards() []verify.Finding {
 		isNewerBackup := r.Runbook.Better != nil && strings.HasPrefix(f.Text, r.Runbook.Better.Name)
 		repeatsAnswer := f.Text == verify.MovedToEtcdutl && r.answerContains(problem)
 		return isNewerBackup && explainsLoss || repeatsAnswer
+	})
+}
+
+// warnsOfAlarm reports whether a hazard is about an alarm that the plan's warning already describes. p may be nil.
+func (p *Plan) warnsOfAlarm(hazard verify.Finding) bool {
+	return p != nil && slices.ContainsFunc([]string{"NOSPACE alarm", "CORRUPT alarm"}, func(alarm string) bool {
+		return strings.Contains(hazard.Text, alarm) && strings.Contains(strings.Join(p.Warnings, "\n"), alarm)
 	})
 }
 

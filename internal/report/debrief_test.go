@@ -37,3 +37,11 @@ func TestDebrief(t *testing.T) {
 		t.Errorf("a run without a verdict has advice about its loss:\n%s", text)
 	}
 }
+
+func TestDisarmedAlarmHasOneWarning(t *testing.T) {
+	r := Report{Plan: &Plan{Warnings: []string{"the cluster rejected writes until the NOSPACE alarm was disarmed"}}}
+	r.Verdict.Hazards = []verify.Finding{{Text: "the backup has a NOSPACE alarm"}, {Text: "the backup has a CORRUPT alarm"}}
+	if got := r.warnings(); len(got) != 2 || got[1] != r.Verdict.Hazards[1].Text {
+		t.Errorf("got %q, want one warning for each alarm", got)
+	}
+}

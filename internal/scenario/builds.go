@@ -157,6 +157,15 @@ func (s *State) ownQuota(name string) (quota int64) {
 	return quota
 }
 
+// RaiseOwnQuotas raises the quotas that steps have set to at least the given number of bytes.
+func (s *State) RaiseOwnQuotas(bytes int64) {
+	for name, flags := range s.rollout.flags {
+		if quota := s.ownQuota(name); quota > 0 && quota < bytes {
+			s.setFlags(name, append(slices.Clone(flags), fmt.Sprintf("quota-backend-bytes=%d", bytes)))
+		}
+	}
+}
+
 // checkCommonQuota returns an error if a step has given a member a quota of its own.
 func checkCommonQuota(before *State, _ Step, _ *State) error {
 	if names := before.names(func(m member) bool { return before.ownQuota(m.name) != 0 }); len(names) > 0 {

@@ -73,7 +73,7 @@ func (s *Sender) raise(ctx context.Context, m load.Member, kind pb.AlarmType) er
 
 func (s *Sender) disarm(ctx context.Context, m load.Member) error {
 	alarms := s.cluster.alarms
-	if s.cfg.HasQuota {
+	if s.cfg.HasQuota() {
 		active, err := m.Client.AlarmList(ctx)
 		if err != nil {
 			return err

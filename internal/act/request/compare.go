@@ -118,13 +118,13 @@ func (s *Sender) checkEffects(v view, cluster *harness.Cluster) error {
 	texts := s.users.contradictions(v.Auth)
 	want := collect.Alarms(s.cluster.alarms)
 	isMembersOwn := func(a ledger.Alarm) bool {
-		return s.cfg.HasQuota && a.Type == pb.AlarmType_NOSPACE.String() && !slices.Contains(want, a)
+		return s.cfg.HasQuota() && a.Type == pb.AlarmType_NOSPACE.String() && !slices.Contains(want, a)
 	}
 	if !slices.Equal(slices.DeleteFunc(slices.Clone(v.Alarms), isMembersOwn), want) {
-		texts = append(texts, fmt.Sprintf("has the alarms %v instead of %v", v.Alarms, want))
+		texts = append(texts, fmt.Sprintf("has %s, but should have %s", describeAlarms(v.Alarms), describeAlarms(want)))
 	}
 	if v.rejectsPuts != (len(v.Alarms) > 0) {
-		texts = append(texts, fmt.Sprintf("has the alarms %v, but a put is %s", v.Alarms, v.describe()["the response to a put"]))
+		texts = append(texts, fmt.Sprintf("has %s, but a put is %s", describeAlarms(v.Alarms), v.describe()["the response to a put"]))
 	}
 	if v.Auth.Enabled != s.isAuthEnabled() {
 		texts = append(texts, "has authentication "+map[bool]string{true: "enabled", false: "disabled"}[v.Auth.Enabled])

@@ -32,8 +32,8 @@ type Config struct {
 	Timeout time.Duration
 	// LearnerURLs returns two peer URLs at which no member listens.
 	LearnerURLs func() ([]string, error)
-	// HasQuota is set if the user has chosen a quota, so that a member may raise NOSPACE by itself.
-	HasQuota bool
+	// HasQuota reports whether the user has chosen a quota so far, so that a member may have raised NOSPACE by itself.
+	HasQuota func() bool
 }
 
 // Sender sends requests to one cluster, and remembers their effects.
@@ -141,7 +141,7 @@ func (s *Sender) send(ctx context.Context, name string, via *harness.Member, cal
 		}
 		return nil
 	})
-	if s.cfg.HasQuota && errors.Is(err, rpctypes.ErrNoSpace) {
+	if s.cfg.HasQuota() && errors.Is(err, rpctypes.ErrNoSpace) {
 		return fmt.Errorf("the database is at its quota: %w", err)
 	}
 	if rejection, isRejected := rejectionIn(err); isRejected && attempts == 1 { // an interrupted attempt can interfere with the next

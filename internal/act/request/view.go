@@ -7,6 +7,7 @@ import (
 	"hash/crc32"
 	"maps"
 	"slices"
+	"strings"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -110,4 +111,20 @@ func orAbsent(description string) string {
 		return "absent"
 	}
 	return description
+}
+
+// describeAlarms lists the alarms in a phrase.
+func describeAlarms(alarms []ledger.Alarm) string {
+	if len(alarms) == 0 {
+		return "no alarm"
+	}
+	var texts []string
+	for _, alarm := range alarms {
+		text := "a " + alarm.Type + " alarm"
+		if alarm.Member != 0 {
+			text += " for member " + alarm.Member.String()
+		}
+		texts = append(texts, text)
+	}
+	return strings.Join(texts, " and ")
 }
