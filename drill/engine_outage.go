@@ -26,6 +26,7 @@ type quorumLoss struct {
 	waited  time.Duration // the time since then that does not count toward the recovery
 	isTimed bool          // a wait step has specified how long the outage lasts
 
+	uncounted     time.Duration // see report.RTO.Uncounted
 	fetching      time.Duration // the time that steps have spent on saving or copying backups during the loss
 	checking      time.Duration // and on checking them
 	backedUpFirst bool          // a backup was taken before the loss was observed
@@ -43,6 +44,14 @@ func (l *quorumLoss) addBackup(startedAt, fetchedAt time.Time) {
 	l.fetching += fetchedAt.Sub(startedAt)
 	l.checking += time.Since(fetchedAt)
 	l.backedUpFirst = l.backedUpFirst || !l.proof.Lost
+}
+
+// adjust completes a recovery time that was measured from start.
+func (l *quorumLoss) adjust(rto report.RTO) report.RTO {
+	rto = report.DeductConfirmation(rto, l.uncounted)
+	rto.SignalAt = l.since
+	rto.Parts = l.separateBackups(rto.Parts)
+	return rto
 }
 
 // separateBackups takes the backups' time out of the first part of a recovery, which covers all steps before the recovery itself. The total
@@ -188,9 +197,7 @@ func (e *engine) recordHealing(loss *quorumLoss, startedAt time.Time, isComplete
 		e.healings = append(e.healings, report.Phase{Name: report.PhaseRecover, StartedAt: startedAt, Duration: time.Since(startedAt)})
 		e.rejecting = nil
 	}
-	recovered := &report.ScenarioRecovery{QuorumLost: true, RTO: report.NewRTO(loss.start(), parts)}
-	recovered.RTO.SignalAt = loss.since
-	recovered.RTO.Parts = loss.separateBackups(recovered.RTO.Parts)
+	recovered := &report.ScenarioRecovery{QuorumLost: true, RTO: loss.adjust(report.NewRTO(loss.start(), parts))}
 	if isComplete {
 		e.clients.afterHealing(&recovered.RTO)
 	}

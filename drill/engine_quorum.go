@@ -191,6 +191,7 @@ func (e *engine) expectNoQuorum(ctx context.Context) error {
 		return violation(verify.Helpless, proof.Wrong)
 	case e.loss != nil:
 		e.loss.proof = proof
+		e.unrecovered().uncounted += uncountedConfirmation(e.cluster, proof)
 		e.loss.survivors = survivors
 		e.history.provenLoss = e.loss
 	}

@@ -64,8 +64,7 @@ func (e *engine) recoverCluster(ctx context.Context, step scenario.Step) error {
 	recovered.RTO = d.events.Recovery()
 	e.outages[len(e.story)-1] = e.outage().evidence()
 	if ongoing := e.unrecovered(); ongoing != nil {
-		recovered.RTO.SignalAt = ongoing.since
-		recovered.RTO.Parts = ongoing.separateBackups(recovered.RTO.Parts)
+		recovered.RTO = ongoing.adjust(recovered.RTO)
 	}
 	recovered.Plan = rec.planReport()
 	if err != nil {

@@ -4,13 +4,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/faults"
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
+	"github.com/etcd-drill/etcd-drill/internal/sys/election"
 )
 
 // Outage describes the effect of a fault on a cluster.
@@ -78,7 +81,23 @@ func (d *Drill) Inject(ctx context.Context, cluster *harness.Cluster, fault faul
 	if err := d.events.EmitAt(outage.EffectAt, EventStruck, "%s", strings.Join(outage.Victims, " ")); err != nil {
 		return nil, err
 	}
+	if uncounted := uncountedConfirmation(cluster, outage.Proof); uncounted > 0 {
+		const text = "the rest of the confirmation does not count toward the recovery time"
+		if err := d.events.EmitAt(outage.Proof.At.Add(-uncounted), artifacts.EventStillConfirming, text); err != nil {
+			return nil, err
+		}
+	}
 	return &Outage{Outage: outage, cluster: cluster, savedData: old}, d.events.Emit(EventObserved, "%s", describeQuorum(outage))
+}
+
+// uncountedConfirmation returns the time by which a long election timeout has prolonged the confirmation that quorum is lost. That wait is
+// the drill's own, so it does not count toward the recovery. The time until the survivors notice that they have no leader does.
+func uncountedConfirmation(cluster *harness.Cluster, proof faults.Proof) time.Duration {
+	electsSlowly := func(m *harness.Member) bool { return m.ElectionTimeout() > election.DefaultTimeout }
+	if !slices.ContainsFunc(cluster.Members(), electsSlowly) {
+		return 0
+	}
+	return max(proof.Observed()-faults.DefaultWindow, 0)
 }
 
 // checkStartedFor returns an error if a fault needs disks, a network or certificates that the members do not have.

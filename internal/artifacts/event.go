@@ -34,6 +34,7 @@ const (
 	EventEntered            EventName = "entered"             // the operation in Spec.During is running
 	EventSignalled          EventName = "signalled"           // the fault is about to be injected
 	EventStruck             EventName = "struck"              // the fault's effect was observed on every victim
+	EventStillConfirming    EventName = "still-confirming"    // the time until EventObserved does not count toward the recovery
 	EventObserved           EventName = "observed"            // it is known whether quorum was lost
 	EventLoadStopped        EventName = "load-stopped"        // the ledger is closed
 	EventStopping           EventName = "stopping"            // survivors are being stopped

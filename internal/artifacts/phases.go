@@ -69,6 +69,20 @@ func (e *Events) Durations(phases []Phase) []report.Phase {
 // Recovery returns the recovery time after an outage, and its components in chronological order. That order varies: a snapshot is saved
 // before the survivors are stopped, and a database is copied afterwards.
 func (e *Events) Recovery() report.RTO {
+	return report.DeductConfirmation(e.wholeRecovery(), e.uncounted())
+}
+
+// uncounted returns report.RTO.Uncounted for the first outage.
+func (e *Events) uncounted() time.Duration {
+	from := e.At(EventStillConfirming)
+	if from.IsZero() {
+		return 0
+	}
+	return max(e.At(EventObserved).Sub(from), 0) // the event may belong to a later outage
+}
+
+// wholeRecovery is like Recovery, but includes the whole confirmation of the outage.
+func (e *Events) wholeRecovery() report.RTO {
 	if !e.At(EventHandedOver).IsZero() {
 		return e.externalRecovery()
 	}
@@ -148,7 +162,7 @@ func (e *Events) externalRecovery() report.RTO {
 	start := e.At(EventHandedOver)
 	writeSent := e.At(EventRead) // an external recovery logs EventRead with the time at which the first write was sent
 	written := e.At(EventWritten)
-	faultAt := e.OutageStart()
+	faultAt := e.OutageStart().Add(-e.uncounted())
 	var steps []report.TimedStep
 	if faultAt.Before(start) {
 		steps = append(steps, report.TimedStep{Name: report.PartDetect, From: faultAt, To: start})
@@ -189,7 +203,7 @@ func (e *Events) stepsBefore(end time.Time) []Event {
 
 // OutageStart returns the time from which an external recovery is measured: the runbook's start minus the time taken to detect the outage.
 func (e *Events) OutageStart() time.Time {
-	detection := e.At(EventObserved).Sub(e.At(EventSignalled))
+	detection := e.At(EventObserved).Sub(e.At(EventSignalled)) - e.uncounted()
 	return e.At(EventHandedOver).Add(-detection)
 }
 

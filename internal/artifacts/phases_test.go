@@ -52,3 +52,26 @@ func TestStepDurationCoversOnlyFirstRecovery(t *testing.T) {
 		t.Errorf(`got %+v, want 3 parts without a gap, with "start etcd" second and lasting 2s`, rto)
 	}
 }
+
+func TestProlongedConfirmationDoesNotCount(t *testing.T) {
+	for name, after := range map[string][]EventName{
+		"restore": {EventPlanned, EventRestored, EventRead, EventWritten, EventGaveUp},
+		"heal":    {EventHealed, EventRead, EventWritten, EventGaveUp},
+		"runbook": {EventStopping, EventHandedOver, EventRead, EventWritten, EventGaveUp},
+	} {
+		logWith := func(second EventName) *Events {
+			e := &Events{}
+			for i, event := range append([]EventName{EventSignalled, second, EventObserved}, after...) {
+				e.logged = append(e.logged, Event{At: time.Unix(int64(i), 0), Name: event})
+			}
+			return e
+		}
+		whole := logWith(EventStruck).Recovery()
+		got := logWith(EventStillConfirming).Recovery()
+		last := got.Parts[len(got.Parts)-1]
+		isDeducted := got.Total == whole.Total-time.Second && got.AtLeast == got.Total && last.After+last.Duration == got.Total
+		if !isDeducted || got.Uncounted != time.Second || got.Gap != whole.Gap || !got.SignalAt.Equal(whole.SignalAt) {
+			t.Errorf("%s: got %+v, want one second less than %+v", name, got, whole)
+		}
+	}
+}

@@ -95,6 +95,7 @@ func eventLabel(name string) string {
 		"loading":             "workload started",
 		"filled":              "keys created",
 		"signalled":           "injecting fault",
+		"still-confirming":    "still confirming",
 		"struck":              "fault injected",
 		"fetched":             "backup fetched",
 		"checked":             "backup checked",

@@ -85,7 +85,7 @@ func (c *Clients) hasExclusions() bool {
 // fault, or if the gap would seem to contradict a longer recovery time, which starts with the injection and not with the fault's effect.
 func (r Report) showsGap() bool {
 	gap := r.Clients.LongestGap
-	return r.Scenario.firstUnobserved() < 0 && (gap.AtLeast || gap.Duration >= r.RTO.Total)
+	return r.Scenario.firstUnobserved() < 0 && (gap.AtLeast || gap.Duration >= r.RTO.outageLength())
 }
 
 // stepOf returns the index of the step that had just injected a fault at the given time, or else of the step that was running.
@@ -119,7 +119,7 @@ func (r Report) gapOfStep(i int) (longest Gap) {
 		gap := step.Clients.LongestGap
 		covers := func(recovered ScenarioRecovery) bool {
 			rto := recovered.RTO
-			return rto.Total > gap.Duration && gap.To.After(rto.SignalAt) && gap.From.Before(rto.SignalAt.Add(rto.Total))
+			return rto.outageLength() > gap.Duration && gap.To.After(rto.SignalAt) && gap.From.Before(rto.SignalAt.Add(rto.outageLength()))
 		}
 		// The last acknowledged put precedes the fault.
 		if gap.Duration >= longest.Duration && r.stepOf(gap.From.Add(writeSpacing)) == i && !slices.ContainsFunc(recoveries, covers) {
