@@ -40,13 +40,14 @@ var _ = Describe("an interrupted restore", Label("etcd", "disaster:interrupted-r
 	)
 
 	DescribeTable("leaves no unsafe state with the commands from etcd-drill runbook",
-		func(ctx SpecContext, fault string) {
-			Expect(runInterrupted(ctx, drill.Spec{Interrupt: spec.InterruptRunbook, Members: 3, Fault: fault})).To(BeIntact())
+		func(ctx SpecContext, members int, fault string) {
+			Expect(runInterrupted(ctx, drill.Spec{Interrupt: spec.InterruptRunbook, Members: members, Fault: fault})).To(BeIntact())
 		},
-		Entry("when it is killed", Label("size:3"), "kill"),
-		Entry("when the power is lost", Label("size:3", "full"), "lose-power"),
-		Entry("when it is killed, with etcd 3.6", Label("size:3", "version:3.6"), "kill"),
-		Entry("when it is killed, with etcd 3.5", Label("size:3", "version:3.5"), "kill"),
+		Entry("when it is killed, with 1 member", Label("size:1"), 1, "kill"),
+		Entry("when it is killed", Label("size:3", "full"), 3, "kill"),
+		Entry("when the power is lost", Label("size:3", "full"), 3, "lose-power"),
+		Entry("when it is killed, with etcd 3.6", Label("size:3", "version:3.6"), 3, "kill"),
+		Entry("when it is killed, with etcd 3.5", Label("size:3", "version:3.5"), 3, "kill"),
 	)
 
 	DescribeTable("leaves no unsafe state with the commands from etcd-drill runbook when old data is present",
