@@ -75,7 +75,7 @@ func (c *Cluster) warnOfUnusedWorkload(spec drill.Spec) {
 	logged := drillspec.Warnings(drillspec.WithWorkload(spec))
 	for _, warning := range drillspec.Warnings(spec) {
 		if !slices.Contains(logged, warning) {
-			c.session.print("warning: " + warning)
+			c.session.logProgress("warning: " + warning)
 		}
 	}
 }

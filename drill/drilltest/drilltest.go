@@ -151,7 +151,7 @@ func (s *session) setUp(ctx context.Context, spec drill.Spec) (drill.Spec, drill
 	if s.ginkgo != nil {
 		s.t.Attr("run directory", s.dir.path) // a report entry
 	}
-	s.print(fmt.Sprintf("run %s, runtime %s, seed %d", s.runID, cmp.Or(runtime.Why, runtime.Name()), spec.Seed))
+	s.logProgress(fmt.Sprintf("run %s, runtime %s, seed %d", s.runID, cmp.Or(runtime.Why, runtime.Name()), spec.Seed))
 	return spec, drill.Options{
 		Runtime:  runtime,
 		Chosen:   runtime.Why,
@@ -184,7 +184,7 @@ func (s *session) openRuntime(ctx context.Context, spec drill.Spec, etcd, stateD
 		Needs:    drillspec.Needs(spec),
 		CacheDir: cacheDir,
 		StateDir: stateDir,
-		Progress: s.print,
+		Progress: s.logProgress,
 	}
 	if drillspec.NeedsProcesses(spec) {
 		config.Choice = host.Process

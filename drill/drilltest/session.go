@@ -184,12 +184,12 @@ func (s *session) notify(event drill.Event) {
 	defer s.progress.Unlock()
 	if activity := artifacts.Activity(event); activity != "" && activity != s.lastActivity {
 		s.lastActivity = activity
-		s.print(activity)
+		s.logProgress(activity)
 	}
 }
 
-// print logs a line of progress.
-func (s *session) print(text string) {
+// logProgress logs a line of progress.
+func (s *session) logProgress(text string) {
 	s.write(fmt.Sprintf("etcd-drill %5.1fs  %s", time.Since(s.startedAt).Seconds(), text))
 }
 

@@ -9,7 +9,8 @@ import (
 
 func TestReleasedProgramsCompile(t *testing.T) {
 	etcdtest.SkipIfShort(t)
-	if out, err := exec.CommandContext(t.Context(), "go", "vet", "./testdata/first", "./testdata/800cdebb/ginkgo").CombinedOutput(); err != nil {
+	vet := exec.CommandContext(t.Context(), "go", "vet", "./testdata/first", "./testdata/800cdebb/ginkgo")
+	if out, err := vet.CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}
 }

@@ -19,8 +19,9 @@ import (
 
 // testdata contains runs stored by each release, without etcd's logs. The first two releases also stored a comparison of six recoveries.
 
-func TestReleasedRunsKeepTheirVerdicts(t *testing.T) {
-	for release, runs := range map[string]map[string]report.Result{
+// releasedResults returns the result of each stored run, by release.
+func releasedResults() map[string]map[string]report.Result {
+	return map[string]map[string]report.Result{
 		"0efc070": {
 			"passed": report.Passed, "late": report.Failed, "canary": report.Failed, "refused": report.Failed, "interrupted": report.NoVerdict,
 		},
@@ -84,7 +85,11 @@ func TestReleasedRunsKeepTheirVerdicts(t *testing.T) {
 			"scenario-failed":  report.Failed,
 			"protocol":         report.NoVerdict,
 		},
-	} {
+	}
+}
+
+func TestReleasedRunsKeepTheirVerdicts(t *testing.T) {
+	for release, runs := range releasedResults() {
 		dir := extract(t, release)
 		for run, want := range runs {
 			t.Run(release+" "+run, func(t *testing.T) { expectRunOpens(t, filepath.Join(dir, run), want) })
