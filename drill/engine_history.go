@@ -127,7 +127,11 @@ func (e *engine) readBase(ctx context.Context) (err error) {
 		return err
 	}
 	first := e.cluster.Members()[0]
-	if h.base, err = h.drill.reader().ReadBase(collecting(ctx, "base"), first); err != nil {
+	err = untilFatalCrash(ctx, e.cluster, func(ctx context.Context) (err error) {
+		h.base, err = h.drill.reader().ReadBase(collecting(ctx, "base"), first)
+		return err
+	})
+	if err != nil {
 		return fmt.Errorf("read the recovered data from %s: %w", first.Name(), err)
 	}
 	return nil
