@@ -51,6 +51,7 @@ type engine struct {
 	expanded int                   // the number of steps whose targets have been resolved
 	resolved []scenario.Step       // their elementary steps
 	rollout  *verify.Rollout       // nil unless steps have changed builds, and the last one has run
+	trials   []verify.Trial        // of the backup-tools steps
 	finished bool
 
 	leftUnrestored      bool // an application's test has ended while only a restore could recover the cluster
@@ -356,6 +357,7 @@ func (e *engine) conclude(ctx context.Context, runErr error) (verify.Verdict, er
 	evidence := verify.Evidence{Required: d.required, Scenario: &verify.Scenario{LastSteps: []string{}, Finished: e.finished}}
 	evidence.Scenario.LeftUnrestored = e.leftUnrestored
 	evidence.Scenario.AddressGiven = e.mayHaveOtherWriters
+	evidence.Scenario.Trials = e.trials
 	evidence.Scenario.Rollout = e.rollout
 	evidence.Scenario.Lineage = e.lanes.lineage(e.state)
 	var verdicts []verify.Verdict

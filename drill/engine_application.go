@@ -37,7 +37,7 @@ func (a applicationClients) beforeStep(ctx context.Context, step scenario.Step) 
 	if step.Disrupts() {
 		return a.checkKeys(ctx, a.app.noteKeys)
 	}
-	if rewritesDatabase := step.Verb == scenario.Compact || step.Verb == scenario.Defragment; rewritesDatabase {
+	if slices.Contains([]scenario.Verb{scenario.Compact, scenario.Defragment, scenario.BackupTools}, step.Verb) { // they rewrite a database
 		return a.checkKeys(ctx, a.app.followKeys)
 	}
 	if responding := e.members(e.state.Responding()); step.Verb == scenario.Backup && len(responding) > 0 {

@@ -34,6 +34,8 @@ type reading struct {
 	readBackup func(context.Context, recovery.Source, *verify.Source) (recovery.Contents, error)
 	// readTools, if not nil, runs the build's backup tools on the backup.
 	readTools func(context.Context, recovery.Source) (*verify.BackupTools, error)
+	// testHashCheck, if not nil, gives the build's restore variants of the backup.
+	testHashCheck func(context.Context) (*verify.HashCheck, error)
 	// afterMembers, if not nil, is called when the members have been read, while concurrentTask may still be running.
 	afterMembers func() error
 	// concurrentTask, if not nil, runs while the data is read. The reads wait until it calls startReads or succeeds.
@@ -88,6 +90,12 @@ func (r reading) readInto(ctx context.Context, evidence *verify.Evidence) (recov
 	if r.readTools != nil {
 		group.Go(func() (err error) {
 			evidence.Tools, err = r.readTools(ctx, r.backup)
+			return err
+		})
+	}
+	if r.testHashCheck != nil {
+		group.Go(func() (err error) {
+			evidence.HashCheck, err = r.testHashCheck(collecting(ctx, "backup tools"))
 			return err
 		})
 	}

@@ -13,7 +13,7 @@ import (
 // differ in what happens if the run never records the field.
 
 // decisiveFields returns the fields without which a run cannot pass, unless the check that needs them is waived. The value is that check.
-func decisiveFields() map[string]verify.Check {
+func decisiveFields() map[string]verify.Check { //nolint:funlen // one table
 	return map[string]verify.Check{
 		"Evidence.Required":           "",
 		"Evidence.Base":               verify.CheckPrefix,
@@ -36,6 +36,15 @@ func decisiveFields() map[string]verify.Check {
 		"SnapshotStatus.Read":         verify.CheckBackupTools,
 		"SnapshotStatus.DigestBefore": verify.CheckBackupTools,
 		"SnapshotStatus.DigestAfter":  verify.CheckBackupTools,
+		"Evidence.HashCheck":          verify.CheckHashCheck,
+		"HashCheck.Intact":            verify.CheckHashCheck,
+		"HashCheck.Changed":           verify.CheckHashCheck,
+		"HashCheck.Missing":           verify.CheckHashCheck,
+		"RestoreAttempt.Accepted":     verify.CheckHashCheck,
+		"RestoreAttempt.Refusal":      verify.CheckHashCheck,
+		"Scenario.Trials":             verify.CheckContract,
+		"Trial.Name":                  verify.CheckContract,
+		"Trial.Kept":                  verify.CheckContract,
 		"Evidence.Tools":              verify.CheckBackupTools,
 		"Outage.QuorumLost":           verify.CheckOutage,
 		"Source.RestorePoint":         verify.CheckMembers,
@@ -100,6 +109,8 @@ func attachedFields() map[string]string {
 func otherFields() map[string]string {
 	return map[string]string{
 		"BackupTools":    "Unavailable Revision Member MemberRevision",
+		"HashCheck":      "Command Unavailable",
+		"Trial":          "Promise Version Problem Unavailable",
 		"KeptKeys":       "Member Revision ReadAt Same Uncompared Missing Changed Unexpected",
 		"SnapshotStatus": "Command Failure Entries",
 		"SnapshotFacts":  "Hash Revision Keys SizeBytes",

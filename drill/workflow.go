@@ -116,6 +116,9 @@ type verifyFunc func(context.Context) (verify.Verdict, error)
 
 // recordIncidents records the members that exited unexpectedly, and converts err to an incident if the cluster caused it.
 func (s *runState) recordIncidents(ctx context.Context, err error, verifyData verifyFunc) error {
+	if errors.Is(err, collect.ErrHashRefused) && !s.drill.policy.tolerateKnownBugs { // the build is under test
+		err = violation(verify.WrongHash, err.Error())
+	}
 	err = s.recordViolation(err)
 	if !s.drill.policy.externalRecovery {
 		err = s.recordExits(ctx, err)

@@ -22,7 +22,8 @@ type Tool struct {
 	Env []string
 	// Connect sets ETCDCTL_ENDPOINTS to the client URL of the node, which must be running.
 	Connect bool
-	// Dir is a local directory without subdirectories. The tool's working directory contains its files. Do not use it while the tool runs.
+	// Dir is a local directory. The tool's working directory contains its files. Do not use it while the tool runs. If it has a
+	// subdirectory, the tool works in Dir itself, or the error wraps ErrUnsupported.
 	Dir string
 	// File is the name of a file that the tool may create or change. Afterward, Dir contains the result.
 	File string

@@ -47,6 +47,11 @@ var _ = Describe("a cluster that has lost its majority", Label("etcd", "disaster
 			plan := etcd.Finish().Plan
 			Expect(plan.Commands).NotTo(ContainElement(ContainSubstring("--skip-hash-check")))
 			Expect(plan.HashChecked).To(BeTrue())
+			if report := etcd.Report(); report.Runtime.Name != "kube" { // there, etcdutl cannot be given other files
+				Expect(report.Verdict.Checks).To(
+					ContainElement(And(HaveField("Check", BeEquivalentTo("hash-check")), HaveField("State", BeEquivalentTo("passed")))),
+					"etcdutl should have refused a wrong hash and a missing one")
+			}
 		},
 		Entry("3 members lose 2", Label("size:3", "fault:kill", "smoke", "short", "kube"), 3, defaultVersion),
 		Entry("5 members lose 3", Label("size:5", "containers"), 5, defaultVersion),

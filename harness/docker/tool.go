@@ -117,6 +117,9 @@ func (s *site) copyToolFiles(ctx context.Context, id, dir string) error {
 		return err
 	}
 	for _, entry := range entries {
+		if entry.IsDir() {
+			return harness.Unsupported("the container engine cannot share a local directory with a tool")
+		}
 		err := s.runtime.copyIn(ctx, id, "/", func(w io.Writer) error {
 			return archiveFile(w, s.user(), path.Join(toolDir, entry.Name())[1:], filepath.Join(dir, entry.Name()))
 		})

@@ -33,7 +33,7 @@ type memberHash struct {
 
 // hashAt requests a member's hash at a revision. Revision 0 stands for the current one, and never yields a stored hash.
 func hashAt(ctx context.Context, client *clientv3.Client, revision int64) (memberHash, error) {
-	resp, err := client.HashKV(ctx, client.Endpoints()[0], revision)
+	resp, err := requestHash(ctx, client, revision)
 	if err != nil {
 		return memberHash{}, fmt.Errorf("call HashKV at revision %d: %w", revision, err)
 	}

@@ -110,7 +110,7 @@ func (r *memberReader) readKeyspaceAndHash(ctx context.Context) error {
 	defer wg.Wait()
 	defer cancel()
 	getHash := sync.OnceValues(func() (*clientv3.HashKVResponse, error) {
-		return r.client.HashKV(ctx, r.client.Endpoints()[0], r.spec.Revision)
+		return requestHash(ctx, r.client, r.spec.Revision)
 	})
 	if r.spec.PageStarts != nil {
 		wg.Go(func() { _, _ = getHash() }) // the call below returns the result

@@ -36,7 +36,7 @@ func (r Report) identityLines() []string {
 		parts = append(parts, r.fencingText())
 	}
 	if r.fromBackup() && r.Runbook == nil && r.Plan != nil { // the flags that a runbook passes to etcdutl are unknown
-		parts = append(parts, r.Plan.hashText())
+		parts = append(parts, r.hashText(*r.Plan))
 	}
 	return []string{fmt.Sprintf("%-20s %-9s %s", "Cluster ID:", short, strings.Join(parts, "; "))}
 }
@@ -55,11 +55,22 @@ func (r Report) fencingText() string {
 	return "old member fenced off"
 }
 
-func (p Plan) hashText() string {
-	if p.HashChecked {
-		return "snapshot hash checked"
+// hashText describes the hash check of one of the run's restores.
+func (r Report) hashText(p Plan) string {
+	switch {
+	case !p.HashChecked:
+		return "hash check skipped"
+	case r.doubtsHashCheck():
+		return "hash check not confirmed"
 	}
-	return "hash check skipped"
+	return "snapshot hash checked"
+}
+
+// doubtsHashCheck reports whether the run was to see a restore refuse a wrong hash, and has not.
+func (r Report) doubtsHashCheck() bool {
+	return slices.ContainsFunc(r.Verdict.Checks, func(c verify.Result) bool {
+		return c.Check == verify.CheckHashCheck && c.State != verify.Passed && c.State != verify.Waived
+	})
 }
 
 // claimState returns the state of the named check, or "" if the verdict does not have it.

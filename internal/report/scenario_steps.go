@@ -129,7 +129,7 @@ func (r Report) recoveryNotes(step ScenarioStep) []string {
 		ids += "; old member fenced off"
 	}
 	if recovered.Plan != nil {
-		ids += "; " + recovered.Plan.hashText()
+		ids += "; " + r.hashText(*recovered.Plan)
 	}
 	return []string{text, ids}
 }

@@ -11,33 +11,34 @@ type Verb string
 
 // The verbs. In a file, the name of a fault takes the place of Inject.
 const (
-	Inject     Verb = "inject"
-	Partition  Verb = "partition"
-	Cut        Verb = "cut"
-	Heal       Verb = "heal"
-	Restart    Verb = "restart"
-	Upgrade    Verb = "upgrade"
-	Downgrade  Verb = "downgrade"
-	Replace    Verb = "replace"
-	Add        Verb = "add"
-	Remove     Verb = "remove"
-	Compact    Verb = "compact"
-	Defragment Verb = "defragment"
-	MoveLeader Verb = "move-leader"
-	FillQuota  Verb = "fill-quota"
-	Backup     Verb = "backup"
-	CopyDB     Verb = "copy-db"
-	Restore    Verb = "restore"
-	Recover    Verb = "recover"
-	Writes     Verb = "writes"
-	Wait       Verb = "wait"
-	Expect     Verb = "expect"
-	Compare    Verb = "compare"
-	App        Verb = "app"
-	Disconnect Verb = "disconnect"
-	Reconnect  Verb = "reconnect"
-	Request    Verb = "request"
-	Etcdutl    Verb = "etcdutl"
+	Inject      Verb = "inject"
+	Partition   Verb = "partition"
+	Cut         Verb = "cut"
+	Heal        Verb = "heal"
+	Restart     Verb = "restart"
+	Upgrade     Verb = "upgrade"
+	Downgrade   Verb = "downgrade"
+	Replace     Verb = "replace"
+	Add         Verb = "add"
+	Remove      Verb = "remove"
+	Compact     Verb = "compact"
+	Defragment  Verb = "defragment"
+	MoveLeader  Verb = "move-leader"
+	FillQuota   Verb = "fill-quota"
+	Backup      Verb = "backup"
+	CopyDB      Verb = "copy-db"
+	Restore     Verb = "restore"
+	Recover     Verb = "recover"
+	Writes      Verb = "writes"
+	Wait        Verb = "wait"
+	Expect      Verb = "expect"
+	Compare     Verb = "compare"
+	App         Verb = "app"
+	Disconnect  Verb = "disconnect"
+	Reconnect   Verb = "reconnect"
+	Request     Verb = "request"
+	Etcdutl     Verb = "etcdutl"
+	BackupTools Verb = "backup-tools"
 )
 
 // kind describes the steps that have one verb. The parser, the printer, the schema, the suggestions, the model and the bug hunt all read
@@ -266,6 +267,12 @@ var kinds = []kind{ //nolint:gochecknoglobals // never changed, and a simulation
 		check:       checkRequest,
 		apply:       func(s *State, step Step) { s.conditions.apply(step.Request) },
 		changes:     slices.DeleteFunc(Requests(), func(request string) bool { return request == RequestFillLog }),
+	},
+	{
+		verb:        BackupTools,
+		isBare:      true,
+		needsQuorum: always,
+		notDrawn:    "its result depends only on the build, and the built-in suite runs it",
 	},
 	{
 		verb:          Etcdutl,

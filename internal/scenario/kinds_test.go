@@ -10,7 +10,7 @@ import (
 // examples has each step with all of its options, as the printer writes it.
 var examples = []string{
 	"kill: leader", "pause: {members: [m1, m2], during: save}", "partition: minority", "cut: [leader, follower]", "heal: all",
-	"replace: m1", "add: m4", "remove: 2", "compact", "defragment: all", "move-leader: m2",
+	"replace: m1", "add: m4", "remove: 2", "compact", "backup-tools", "defragment: all", "move-leader: m2",
 	`backup: "null"`, "backup: {name: a, from: m1}", "copy-db: {name: a, from: m1}", "restore: {name: a, members: 5, bump: 1000000000}",
 	"recover: restart", "recover: {method: force-new-cluster, from: m1}", "recover: {method: seed, backup: a, members: 1, bump: 1000000000}",
 	"slow-disk: {members: m1, delay: 4s}", "lossy-network: {members: m1, loss: 0.7%}", "restart: all", "fill-quota", "compare",

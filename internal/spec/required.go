@@ -94,7 +94,7 @@ func Required(w Workflow, s Spec, userCheck bool) verify.Required {
 	}
 	savesSnapshot := s.Source == recovery.SavedSnapshot && s.RouteOrDefault().NeedsSource() && s.Route != recovery.RouteReplay
 	if w == Rehearsal && savesSnapshot {
-		r = r.With(verify.CheckBackupTools)
+		r = r.With(verify.CheckBackupTools, verify.CheckHashCheck)
 	}
 	if userCheck {
 		r = r.With(verify.CheckUser)

@@ -156,7 +156,7 @@ func ScenarioSettings(s Spec, goals report.Goals) (settings []scenario.Setting) 
 func RequiredForHistory(s Spec, plan recovery.Plan) verify.Required {
 	required := Required(Phases, s, false)
 	if plan.Source.Kind == recovery.SavedSnapshot && plan.Source.Member != "" { // the result of a replay is from no member
-		required = required.With(verify.CheckBackupTools)
+		required = required.With(verify.CheckBackupTools, verify.CheckHashCheck)
 	}
 	return required
 }

@@ -14,6 +14,8 @@ const (
 	CheckPrefix          Check = "prefix"
 	CheckBackup          Check = "source"
 	CheckBackupTools     Check = "backup-tools"
+	CheckHashCheck       Check = "hash-check"
+	CheckContract        Check = "tool-contract"
 	CheckRunningCluster  Check = "living"
 	CheckMembers         Check = "members"
 	CheckBump            Check = "bump"
@@ -121,6 +123,15 @@ func dataChecks() []checkInfo {
 			since:    6,
 			claim:    (*judge).backupToolsClaim,
 			claimIf:  func(j *judge) bool { return j.ev.Tools != nil },
+		},
+		{
+			check:    CheckHashCheck,
+			name:     "hash check",
+			question: "Does the build's restore refuse a snapshot with a wrong or missing hash?",
+			since:    9,
+			judge:    (*judge).checkHashCheck,
+			claim:    (*judge).hashCheckClaim,
+			claimIf:  func(j *judge) bool { return j.ev.HashCheck != nil },
 		},
 		{
 			check:     CheckMembers,
@@ -231,7 +242,7 @@ func clientChecks() []checkInfo {
 }
 
 // operationChecks returns the checks that the members start and keep working. The last two have verdicts of their own, which supply
-// their claims. CombineHistories judges CheckRollout, which concerns a whole scenario.
+// their claims. CombineHistories judges CheckRollout and CheckContract, which concern a whole scenario.
 func operationChecks() []checkInfo {
 	return []checkInfo{
 		{
@@ -246,6 +257,11 @@ func operationChecks() []checkInfo {
 			check:    CheckRollout,
 			name:     "upgrade",
 			question: "Do the members run the planned builds, and has the cluster version followed?",
+		},
+		{
+			check:    CheckContract,
+			name:     "backup tools' contract",
+			question: "Do the build's backup tools handle unusual and invalid input correctly?",
 		},
 		{
 			check:     CheckCanary,

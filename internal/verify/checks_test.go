@@ -21,7 +21,7 @@ func TestEveryCheckIsInTheTable(t *testing.T) {
 
 func TestEveryCheckIsDescribed(t *testing.T) {
 	for _, info := range checks() {
-		hasOwnVerdict := info.check == CheckCrashTest || info.check == CheckInterruptions || info.check == CheckRollout
+		hasOwnVerdict := slices.Contains([]Check{CheckCrashTest, CheckInterruptions, CheckRollout, CheckContract}, info.check)
 		switch {
 		case info.name == "" || !strings.HasSuffix(info.question, "?"):
 			t.Errorf("the check %q needs a name and a question", info.check)

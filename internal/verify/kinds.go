@@ -18,7 +18,7 @@ const (
 	Lost      Kind = "lost"       // a lossless recovery method lost an acknowledged write above R
 	Diverged  Kind = "diverged"   // a member's data differs from the backup or from another member
 	Outdated  Kind = "outdated"   // the snapshot lacks a write that its member had applied before the save
-	WrongHash Kind = "wrong-hash" // HashKV differs although the data is identical
+	WrongHash Kind = "wrong-hash" // HashKV differs although the data is identical, or is refused
 	Stray     Kind = "stray"      // there is an unexpected lease, user, role, alarm or member
 )
 
@@ -35,6 +35,7 @@ const (
 	BadRunbook  Kind = "runbook"        // the user's runbook failed or omitted a member
 	Split       Kind = "split"          // members that should form one cluster form several
 	BadBackup   Kind = "backup-command" // the user's backup command, or one of the build's backup tools, failed
+	BadTool     Kind = "broken-tool"    // one of the build's backup tools does not keep a promise
 	Twice       Kind = "twice"          // a restore applied writes more than once
 	Foreign     Kind = "foreign"        // the user's backup is from a different cluster
 	NotRestored Kind = "not-restored"   // after an external restore, a member starts below R
@@ -143,6 +144,7 @@ func rankedKinds() []kindInfo {
 func unrankedKinds() []kindInfo {
 	return []kindInfo{
 		{Outdated, "outdated snapshot"},
+		{BadTool, "broken backup tool"},
 		{WrongHash, "wrong checksum"},
 		{TooFewMembers, "too few members"},
 		{CommandFailed, "test command failed"},

@@ -40,6 +40,8 @@ const (
 	NotServed         Waiver = "not-served"
 	NeedsWebhook      Waiver = "needs-webhook"
 	NoTools           Waiver = "no-tools"
+	NoTrial           Waiver = "no-trial"
+	KnownBug          Waiver = "known-bug"
 	Benchmark         Waiver = "benchmark"
 	NoReference       Waiver = "no-reference"
 	StateNotKept      Waiver = "state-not-kept"
@@ -69,6 +71,8 @@ func (w Waiver) Text() string {
 		NotServed:         "this kube-apiserver does not serve some of the group's resources",
 		NeedsWebhook:      "some of the group's objects need a conversion webhook",
 		NoTools:           "the runtime or the etcd build cannot run etcd's backup tools",
+		NoTrial:           "these trials need local processes and a build with etcdctl",
+		KnownBug:          "this release of etcd is known to fail the check",
 		Benchmark:         "a benchmark only compares the members with the backup",
 		NoReference:       "there is no backup or other member to compare with",
 		StateNotKept:      "the restore is not known to have kept the old cluster's leases, users and roles",

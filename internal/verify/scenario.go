@@ -20,6 +20,8 @@ type Scenario struct {
 	LeftUnrestored bool `json:"leftUnrestored,omitempty"`
 	// AddressGiven is set if a Go test with the workload has asked how to reach a member. It serves only to explain a failure.
 	AddressGiven bool `json:"addressGiven,omitempty"`
+	// Trials has the results of the backup-tools steps.
+	Trials []Trial `json:"trials,omitempty"`
 	// Rollout is nil unless the scenario has changed the members' builds and reached its end.
 	Rollout *Rollout `json:"rollout,omitempty"`
 	// Lineage has the versions that members have run since the cluster was started or last recovered. It is empty without an upgrade, and
@@ -61,6 +63,7 @@ func CombineHistories(ev Evidence, histories []Verdict) Verdict {
 		}
 		v = v.withHistory(history, label, steps[i])
 	}
+	v = v.withContract(ev)
 	if !ev.Scenario.Finished || len(histories) != len(steps) || len(histories) == 0 {
 		v.Loss.Unknown = unfinishedText
 		if ev.Scenario.LeftUnrestored && len(histories) == len(steps) {

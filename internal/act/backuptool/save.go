@@ -1,4 +1,5 @@
-// Package backuptool runs the backup commands of the etcd build under test: etcdctl snapshot save and snapshot status.
+// Package backuptool runs the backup commands of the etcd build under test: snapshot save, status and restore. It also gives
+// them the input that a successful recovery never does.
 package backuptool
 
 import (
@@ -61,8 +62,7 @@ func (r Runner) Save(ctx context.Context, path string, timeout time.Duration) (r
 	if err != nil {
 		return requested, err
 	}
-	// etcdctl's default of two seconds is too short on a busy machine.
-	env = append(env, "ETCDCTL_DIAL_TIMEOUT="+timeout.String(), "ETCDCTL_KEEPALIVE_TIMEOUT="+timeout.String())
+	env = append(env, patientEnv(timeout)...)
 	requested = time.Now()
 	output, err := r.run(ctx, SaveCommand, harness.Tool{Env: env, Connect: true, Dir: dir}, timeout)
 	if err != nil {
@@ -76,6 +76,11 @@ func (r Runner) Save(ctx context.Context, path string, timeout time.Duration) (r
 		return requested, &Error{Command: SaveCommand, Problem: "reported success, but did not create the file"}
 	}
 	return requested, errors.Join(os.Chmod(saved, 0o600), os.Rename(saved, path))
+}
+
+// patientEnv returns the variables that replace etcdctl's default timeouts, which are too short on a busy machine.
+func patientEnv(timeout time.Duration) []string {
+	return []string{"ETCDCTL_DIAL_TIMEOUT=" + timeout.String(), "ETCDCTL_KEEPALIVE_TIMEOUT=" + timeout.String()}
 }
 
 // writeCredentials writes a client certificate to dir, and returns the variables with which etcdctl finds it and logs in.

@@ -24,8 +24,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// statusTimeout limits snapshot status, which reads about 1 GiB per second.
-const statusTimeout = 10 * time.Minute
+// offlineTimeout limits snapshot status, which reads about 1 GiB per second, and the restore of one copy.
+const offlineTimeout = 10 * time.Minute
 
 // Status runs snapshot status with the build's restore tool on a writable copy of a checked snapshot, and reads the snapshot itself for
 // comparison. A failure of the tool is part of the result. The error wraps recovery.ErrSourceChanged if the file is no longer the one that
@@ -37,24 +37,18 @@ func (r Runner) Status(ctx context.Context, build harness.Prepared, source recov
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	path := filepath.Join(dir, fileName)
-	tool := recovery.Plan{Version: build.Version, Restorer: build.Restorer}.Tool()
-	status := &verify.SnapshotStatus{Command: tool + " snapshot status --write-out=json " + fileName}
-	if err := copyFile(source.Path, path); err != nil {
+	status := &verify.SnapshotStatus{Command: restoreTool(build) + " snapshot status --write-out=json " + fileName}
+	if err := copyChecked(ctx, source, path); err != nil {
 		return nil, err
 	}
-	if _, status.DigestBefore, err = recovery.Digest(ctx, path); err != nil {
-		return nil, err
-	}
-	if status.DigestBefore != source.SHA256 { // bbolt can crash on a file that no worker has checked
-		return nil, fmt.Errorf("%w: %s", recovery.ErrSourceChanged, source.Path)
-	}
+	status.DigestBefore = source.SHA256
 	if status.Read, status.Entries, err = readStatus(path); err != nil {
 		return nil, fmt.Errorf("read %s: %w", source.Path, err)
 	}
 	if semver.Compare("v"+build.Version, "v3.6.0") >= 0 {
 		status.Entries = 0
 	}
-	output, err := r.run(ctx, status.Command, harness.Tool{Dir: dir}, statusTimeout)
+	output, err := r.run(ctx, status.Command, harness.Tool{Dir: dir}, offlineTimeout)
 	var failure *Error
 	switch {
 	case errors.As(err, &failure) && !failure.TimedOut:
@@ -72,6 +66,23 @@ func (r Runner) Status(ctx context.Context, build harness.Prepared, source recov
 		return status, nil
 	}
 	return status, err
+}
+
+// restoreTool returns the build's tool for snapshot status and snapshot restore.
+func restoreTool(build harness.Prepared) string {
+	return recovery.Plan{Version: build.Version, Restorer: build.Restorer}.Tool()
+}
+
+// copyChecked copies a snapshot, and returns an error if it is not the file that a worker has checked. bbolt can crash on any other file.
+func copyChecked(ctx context.Context, source recovery.Source, path string) error {
+	if err := copyFile(source.Path, path); err != nil {
+		return err
+	}
+	_, digest, err := recovery.Digest(ctx, path)
+	if err == nil && digest != source.SHA256 {
+		return fmt.Errorf("%w: %s", recovery.ErrSourceChanged, source.Path)
+	}
+	return err
 }
 
 func copyFile(from, to string) error {

@@ -1,0 +1,119 @@
+package drilltest_test
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/onsi/gomega"
+
+	"github.com/etcd-drill/etcd-drill/drill"
+	"github.com/etcd-drill/etcd-drill/drill/drilltest"
+	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/act/backuptool"
+	"github.com/etcd-drill/etcd-drill/internal/sys/etcdtest"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+)
+
+// wrapper runs an embedded tool. It first runs the file "defect" next to its working directory, if there is one.
+const wrapper = `#!/usr/bin/env bash
+real() { (exec -a %[1]s %[2]q "$@"); }
+for arg; do [[ $previous == --data-dir ]] && data=$arg; previous=$arg; done
+[[ -f ../defect ]] && . ../defect
+exec -a %[1]s %[2]q "$@"
+`
+
+// defects returns the scripts that break each promise. `make defects` has a build that breaks save-abandoned.
+func defects() map[string][]string {
+	const ignoresErrors = `real "$@"; exit 0`
+	const skipsHashCheck = `set -- "$@" --skip-hash-check`
+	return map[string][]string{
+		"restore-intact":             {`exit 0`, `real "$@"; chmod 644 $data/member/snap/db; exit`, `real "$@"; echo >>snapshot.db; exit`},
+		"restore-empty-directory":    {`[[ -e $data ]] && exit 1`, `rmdir $data`},
+		"restore-used-directory":     {`rm -rf $data`, `real "$@" || { rm -r $data; exit 1; }; exit`},
+		"restore-default-directory":  {`set -- "$@" --data-dir default.etcd`},
+		"restore-wal-directory":      {`set -- "$@" --wal-dir=`},
+		"restore-used-wal-directory": {`rm -r wal`},
+		"restore-corrupt":            {skipsHashCheck},
+		"restore-skip-hash-check":    {skipsHashCheck + "=false"},
+		"restore-membership":         {`set -- "$@" --name trial`, `set -- "$@" --initial-advertise-peer-urls http://127.0.0.1:1`},
+		"restore-peer-urls":          {`set -- "$@" --initial-advertise-peer-urls http://127.0.0.1:1`},
+		"restore-bump-flags":         {`set -- "$@" --bump-revision 0 --mark-compacted=false`},
+		"status-database":            {`echo 0, 0, 0, 0; exit`},
+		"status-invalid":             {ignoresErrors, `touch snapshot.db`},
+		"status-key-order":           {ignoresErrors},
+		"save-private":               {`real "$@"; chmod 644 snapshot.db; exit`},
+		"save-replace":               {`exit 0`, `real snapshot save new; cat new 1<>snapshot.db.part; mv snapshot.db.part snapshot.db; exit`},
+		"save-unwritable":            {ignoresErrors},
+		"save-cut":                   {ignoresErrors, `rm snapshot.db`, `real "$@"; touch snapshot.db.part; exit 1`},
+		"save-no-hash":               {ignoresErrors},
+		"save-timeout":               {`set -- "$1" "$2" "$3"`},
+		"save-endpoints":             {`ETCDCTL_ENDPOINTS=${ETCDCTL_ENDPOINTS%,*}`},
+		"save-abandoned":             nil,
+	}
+}
+
+func TestEveryTrialHasADefectAndIsDocumented(t *testing.T) {
+	g := gomega.NewWithT(t)
+	for _, name := range backuptool.TrialNames() {
+		g.Expect(defects()).To(gomega.HaveKey(name))
+		g.Expect(os.ReadFile("../../docs/developers/backup-tools.md")).To(gomega.ContainSubstring("`" + name + "`"))
+	}
+}
+
+// startWrapped starts one member whose tools are wrappers.
+func startWrapped(t *testing.T) *drilltest.Cluster {
+	etcdtest.SkipIfShort(t)
+	t.Setenv("ETCD_DRILL_RUNTIME", "process")
+	g := gomega.NewWithT(t)
+	program, err := os.Executable()
+	g.Expect(err).To(gomega.Succeed())
+	spec := drill.DefaultSpec()
+	spec.Members = 1
+	spec.Etcd = t.TempDir()
+	for _, name := range []string{"etcd", "etcdctl", "etcdutl"} {
+		g.Expect(os.WriteFile(filepath.Join(spec.Etcd, name), fmt.Appendf(nil, wrapper, name, program), 0o700)).To(gomega.Succeed())
+	}
+	return drilltest.Start(t, spec)
+}
+
+// runnerWith returns a runner whose tools have the defect.
+func runnerWith(t *testing.T, m *harness.Member, defect string) backuptool.Runner {
+	r := backuptool.Runner{Member: m, TempDir: t.TempDir()}
+	gomega.NewWithT(t).Expect(os.WriteFile(filepath.Join(r.TempDir, "defect"), []byte(defect), 0o600)).To(gomega.Succeed())
+	return r
+}
+
+func TestEachTrialFailsOnlyForABrokenTool(t *testing.T) {
+	etcd := startWrapped(t)
+	source := etcd.Backup()
+	m := etcd.Member("m1")
+	for _, name := range backuptool.TrialNames() {
+		for _, defect := range append([]string{""}, defects()[name]...) {
+			got, err := runnerWith(t, m, defect).Try(t.Context(), name, harness.Prepared{Version: "3.7.0"}, source)
+			if isBroken := defect != ""; err != nil || got.Fails() != isBroken || got.Kept == isBroken {
+				t.Errorf("%s with the defect %q: got %+v and the error %v", name, defect, got, err)
+			}
+		}
+	}
+}
+
+func TestTheHashCheckIsTestedOncePerBuild(t *testing.T) {
+	g := gomega.NewWithT(t)
+	etcd := startWrapped(t)
+	source := etcd.Backup()
+	m := etcd.Member("m1")
+	lax := runnerWith(t, m, `set -- "$@" --skip-hash-check`)
+	accepted := verify.RestoreAttempt{Accepted: true}
+	g.Expect(backuptool.HashChecksOf(t.Context()).Get(t.Context(), lax, "etcdutl", source)).
+		To(gomega.Equal(verify.HashCheck{Command: "etcdutl snapshot restore", Intact: accepted, Changed: accepted, Missing: accepted}))
+
+	ctx := backuptool.ShareHashChecks(t.Context())
+	for _, r := range []backuptool.Runner{runnerWith(t, m, ""), lax} { // the second does not run
+		got, err := backuptool.HashChecksOf(ctx).Get(ctx, r, "etcdutl", source)
+		g.Expect(got.Intact, err).To(gomega.Equal(accepted))
+		g.Expect(got.Changed.Refusal).To(gomega.ContainSubstring("expected sha256"))
+		g.Expect(got.Missing.Refusal).To(gomega.ContainSubstring("missing hash"))
+	}
+}

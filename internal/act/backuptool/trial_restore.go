@@ -1,0 +1,137 @@
+package backuptool
+
+import (
+	"context"
+	"crypto/sha256"
+	"os"
+	"path"
+
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+)
+
+// The files of a restored member, relative to its data directory and its WAL directory.
+const (
+	databaseFile = "member/snap/db"
+	// FirstWALFile is the only WAL file that a restore creates.
+	FirstWALFile = "0000000000000000-0000000000000000.wal"
+)
+
+// restorePromises starts with an ordinary restore, which is the control for the refusals.
+func restorePromises() []promise {
+	return []promise{
+		{"restore-intact", "restore an intact snapshot into a private database, and leave the snapshot unchanged", restoreIntact},
+		{verify.TrialEmptyDirectory, "fill an empty directory, such as a mounted volume", restoreIntoEmptyDirectory},
+		{"restore-used-directory", "refuse a data directory that is not empty, and leave it unchanged", restoreIntoUsedDirectory},
+		{"restore-default-directory", "restore into NAME.etcd without --data-dir", restoreIntoDefaultDirectory},
+		{"restore-wal-directory", "put the WAL in --wal-dir", restoreWithWALDirectory},
+		{"restore-used-wal-directory", "refuse a --wal-dir that is not empty, and leave it unchanged", restoreWithUsedWALDirectory},
+		{"restore-corrupt", "refuse a snapshot that is changed, truncated or missing", restoreCorrupt},
+		{"restore-skip-hash-check", "accept a wrong hash and a missing one with --skip-hash-check", restoreWithoutHashCheck},
+		{"restore-membership", "refuse a name or a peer URL that is not in --initial-cluster", restoreUnlistedMember},
+		{"restore-peer-urls", "accept several peer URLs for a member", restoreWithTwoPeerURLs},
+		{"restore-bump-flags", "refuse --bump-revision or --mark-compacted without the other", restoreWithHalfABump},
+	}
+}
+
+// restore returns the command for an ordinary restore into a directory.
+func (t *trial) restore(dir string) string {
+	member := soleMember()
+	member.DataDir = dir
+	return restoreCommand(t.tool, member)
+}
+
+func restoreIntact(ctx context.Context, t *trial) {
+	defer t.watch(ctx, fileName)()
+	t.accept(ctx, t.restore("new/parent/data"))
+	t.expectPrivate("new/parent/data/" + databaseFile)
+	t.expectFile("new/parent/data/member/wal/" + FirstWALFile)
+}
+
+func restoreIntoEmptyDirectory(ctx context.Context, t *trial) {
+	t.must(os.Mkdir(t.path(dataDir), 0o700))
+	original, err := os.OpenRoot(t.path(dataDir))
+	if t.must(err); err != nil {
+		return
+	}
+	defer original.Close() //nolint:errcheck // read-only
+	t.accept(ctx, t.restore(dataDir))
+	t.expectFile(path.Join(dataDir, databaseFile))
+	_, err = original.Stat(databaseFile)
+	t.expect(err == nil, "replaced the directory, which is impossible for a mount point")
+}
+
+func restoreIntoUsedDirectory(ctx context.Context, t *trial) {
+	t.accept(ctx, t.restore("complete"))
+	t.create("without-wal/"+databaseFile, "the database of a member with --wal-dir")
+	t.create("unrelated/notes.txt", "not a member")
+	for _, dir := range []string{"complete", "without-wal", "unrelated"} {
+		expectUnchanged := t.watch(ctx, dir)
+		t.refuse(ctx, t.restore(dir))
+		expectUnchanged()
+	}
+}
+
+func restoreIntoDefaultDirectory(ctx context.Context, t *trial) {
+	member := soleMember()
+	t.accept(ctx, t.tool+" snapshot restore "+fileName+" --name "+member.Name+
+		" --initial-cluster "+member.InitialCluster+" --initial-advertise-peer-urls "+member.PeerURLs)
+	t.expectFile(path.Join(member.Name+".etcd", databaseFile))
+}
+
+func restoreWithWALDirectory(ctx context.Context, t *trial) {
+	t.accept(ctx, t.restore(dataDir)+" --wal-dir wal")
+	t.expectFile("wal/" + FirstWALFile)
+	t.expectNoFile(path.Join(dataDir, "member/wal", FirstWALFile))
+}
+
+func restoreWithUsedWALDirectory(ctx context.Context, t *trial) {
+	t.create("wal/"+FirstWALFile, "the WAL of the old member")
+	defer t.watch(ctx, "wal")()
+	t.refuse(ctx, t.restore(dataDir)+" --wal-dir wal")
+}
+
+// A refusal can leave a partial directory, so each attempt gets its own.
+func restoreCorrupt(ctx context.Context, t *trial) {
+	t.must(changeByte(t.path(fileName), sha256.Size+1))
+	t.refuse(ctx, t.restore("changed"))
+	if info := t.stat(fileName); info != nil {
+		t.must(os.Truncate(t.path(fileName), info.Size()-1))
+	}
+	t.refuse(ctx, t.restore("truncated"))
+	t.must(os.RemoveAll(t.path(fileName)))
+	t.refuse(ctx, t.restore("missing")+" --skip-hash-check")
+}
+
+func restoreWithoutHashCheck(ctx context.Context, t *trial) {
+	restoreAfter := func(change func(string) error, dir string) {
+		t.must(change(t.path(fileName)))
+		defer t.watch(ctx, fileName)()
+		t.accept(ctx, t.restore(dir)+" --skip-hash-check")
+		t.expectFile(path.Join(dir, databaseFile))
+	}
+	restoreAfter(changeHash, "wrong-hash")
+	restoreAfter(removeHash, "no-hash")
+}
+
+func restoreUnlistedMember(ctx context.Context, t *trial) {
+	member := soleMember()
+	member.Name = "unlisted"
+	member.DataDir = "unlisted"
+	t.refuse(ctx, restoreCommand(t.tool, member))
+	member = soleMember()
+	member.PeerURLs = "http://127.0.0.1:2"
+	t.refuse(ctx, restoreCommand(t.tool, member))
+}
+
+func restoreWithTwoPeerURLs(ctx context.Context, t *trial) {
+	const second = "http://127.0.0.1:2"
+	member := soleMember()
+	member.PeerURLs += "," + second
+	member.InitialCluster += "," + member.Name + "=" + second
+	t.accept(ctx, restoreCommand(t.tool, member))
+}
+
+func restoreWithHalfABump(ctx context.Context, t *trial) {
+	t.refuse(ctx, t.restore("bumped")+" --bump-revision 1000")
+	t.refuse(ctx, t.restore("marked")+" --mark-compacted")
+}

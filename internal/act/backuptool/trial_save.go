@@ -1,0 +1,134 @@
+package backuptool
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"io"
+	"os"
+	"time"
+
+	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/act/admin"
+	"github.com/etcd-drill/etcd-drill/internal/collect"
+	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+)
+
+// partialFile is where etcdctl writes a snapshot until it is complete.
+const partialFile = fileName + ".part"
+
+func savePromises() []promise {
+	return []promise{
+		{"save-private", "create a private file", saveNewFile},
+		{"save-replace", "replace an earlier snapshot, and the partial file of an interrupted save", saveOverOldFiles},
+		{"save-unwritable", "fail if it cannot create the file", saveBelowFile},
+		{"save-cut", "fail and keep the earlier snapshot if the stream is cut", saveFrom(cutMidway, "")},
+		{"save-no-hash", "fail and keep the earlier snapshot if the stream ends without a hash", saveFrom(endWithoutHash, "")},
+		{"save-timeout", "give up at --command-timeout, and keep the earlier snapshot", saveFrom(stallMidway, " --command-timeout=500ms")},
+		{"save-endpoints", "refuse several endpoints", saveFromTwoEndpoints},
+		{"save-abandoned", "not harm the member if the download is abandoned", abandonDownload},
+	}
+}
+
+// useMember makes etcdctl connect to the member.
+func (t *trial) useMember() {
+	credentials, err := t.writeCredentials(t.dir)
+	t.must(err)
+	t.env = append(patientEnv(trialTimeout), credentials...)
+	t.connect = true
+}
+
+// expectValidSnapshot expects a file that ends with the hash of its other bytes, and no partial file.
+func (t *trial) expectValidSnapshot() {
+	t.expectFile(fileName)
+	content, err := os.ReadFile(t.path(fileName))
+	t.must(err)
+	hash := sha256.Sum256(content[:max(len(content)-sha256.Size, 0)])
+	t.expect(bytes.HasSuffix(content, hash[:]), "reported success for a file that does not end with its hash")
+	t.expectNoFile(partialFile)
+}
+
+func saveNewFile(ctx context.Context, t *trial) {
+	t.useMember()
+	t.must(os.Remove(t.path(fileName)))
+	t.accept(ctx, SaveCommand)
+	t.expectValidSnapshot()
+	t.expectPrivate(fileName)
+}
+
+func saveOverOldFiles(ctx context.Context, t *trial) {
+	const surplus = 16 << 20 // the old files are longer than the new one, although the database grows
+	t.useMember()
+	t.create(partialFile, "interrupted")
+	if info := t.stat(fileName); info != nil {
+		t.must(os.Truncate(t.path(fileName), info.Size()+surplus))
+		t.must(os.Truncate(t.path(partialFile), info.Size()+surplus))
+	}
+	t.accept(ctx, SaveCommand)
+	t.expectValidSnapshot()
+}
+
+func saveBelowFile(ctx context.Context, t *trial) {
+	t.useMember()
+	t.refuse(ctx, SaveCommand+"/below.db")
+}
+
+// saveFrom returns a trial with a server that never sends the complete snapshot.
+func saveFrom(end streamEnd, flags string) func(context.Context, *trial) {
+	return func(ctx context.Context, t *trial) {
+		t.withServer(ctx, end, func(string) {
+			defer t.watch(ctx, fileName)()
+			t.refuse(ctx, SaveCommand+flags)
+			t.expectNoFile(partialFile)
+		})
+	}
+}
+
+// saveFromTwoEndpoints first saves from one endpoint, which is also the control for the other trials with a server.
+func saveFromTwoEndpoints(ctx context.Context, t *trial) {
+	t.withServer(ctx, endWithHash, func(url string) {
+		t.accept(ctx, SaveCommand)
+		t.expectValidSnapshot()
+		t.withServer(ctx, endWithHash, func(second string) {
+			t.useEndpoints(url + "," + second)
+			t.refuse(ctx, SaveCommand)
+		})
+	})
+}
+
+// abandonDownload disconnects after the first byte of a snapshot. The member must then end its read transaction, for which a
+// defragmentation would wait forever (server/storage/backend/backend.go, defrag).
+func abandonDownload(ctx context.Context, t *trial) {
+	client, err := collect.Dial(ctx, t.Member, harness.Patient)
+	if t.must(err); err != nil {
+		return
+	}
+	defer client.Close() //nolint:errcheck // the request has ended
+	startedAt := time.Now()
+	t.must(admin.Defragment(ctx, client)) // the control, which shows how slow this machine is
+	limit := (30*time.Second + 20*time.Since(startedAt)).Round(time.Second)
+	if t.must(readFirstByte(ctx, t.Member)); t.hasEnded() {
+		return
+	}
+	limited, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	if err = admin.Defragment(limited, client); err != nil && await.Err(limited) != nil && await.Err(ctx) == nil {
+		t.expect(false, "left "+t.Member.Name()+" unable to defragment its database within "+limit.String())
+	}
+	t.must(err)
+}
+
+func readFirstByte(ctx context.Context, m *harness.Member) error {
+	client, err := collect.Dial(ctx, m, harness.Patient)
+	if err != nil {
+		return err
+	}
+	defer client.Close() //nolint:errcheck // that abandons the stream
+	snapshot, err := client.Snapshot(ctx)
+	if err != nil {
+		return err
+	}
+	_, err = io.CopyN(io.Discard, snapshot, 1)
+	return errors.Join(err, snapshot.Close())
+}

@@ -1,0 +1,52 @@
+package backuptool
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"os"
+	"strings"
+
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+)
+
+func statusPromises() []promise {
+	return []promise{
+		{"status-database", "describe a file without a hash, in its default format", describeDatabase},
+		{"status-invalid", "refuse a file that is truncated, missing or no database", describeInvalidFile},
+		{verify.TrialKeyOrder, "refuse a database whose keys are out of order", describeUnorderedDatabase},
+	}
+}
+
+func (t *trial) status() string { return t.tool + " snapshot status " + fileName }
+
+func describeDatabase(ctx context.Context, t *trial) {
+	facts, _, err := readStatus(t.path(fileName))
+	if t.must(err); err != nil {
+		return
+	}
+	t.must(removeHash(t.path(fileName)))
+	defer t.watch(ctx, fileName)()
+	output := t.accept(ctx, t.status())
+	want := fmt.Sprintf("%x, %d, ", facts.Hash, facts.Revision)
+	t.expect(strings.Contains(output, want), fmt.Sprintf("printed %q instead of the hash and revision %q", failureLine(output), want))
+}
+
+func describeInvalidFile(ctx context.Context, t *trial) {
+	const metaPagesSize = 2 * 4096
+	t.must(os.Truncate(t.path(fileName), metaPagesSize))
+	t.refuse(ctx, t.status())
+	t.create(fileName, strings.Repeat("not a database\n", 1000))
+	t.refuse(ctx, t.status())
+	t.must(os.RemoveAll(t.path(fileName)))
+	t.refuse(ctx, t.status())
+	t.expectNoFile(fileName)
+}
+
+// describeUnorderedDatabase renames a bucket, which only bbolt's consistency check notices.
+func describeUnorderedDatabase(ctx context.Context, t *trial) {
+	content, err := os.ReadFile(t.path(fileName))
+	t.must(err)
+	t.must(os.WriteFile(t.path(fileName), bytes.ReplaceAll(content, []byte("authRoles"), []byte("zuthRoles")), 0o600))
+	t.refuse(ctx, t.status())
+}
