@@ -4,6 +4,9 @@ profile: hash-checks
 keys: 300
 workers: 4
 steps:
+  # The tools get unusual and invalid input
+  - backup-tools
+
   # From a snapshot
   - backup: first
   - writes: 50

@@ -142,11 +142,11 @@ func (p position) columns() (columns []string) {
 	return columns
 }
 
-// isRestoredNext reports whether the next recovery restores a backup that contains the step's change.
+// isRestoredNext reports whether the next restore uses a backup that contains the step's change.
 func (p position) isRestoredNext() bool {
 	var backups []string
 	for _, step := range p.file.Steps[p.index+1:] {
-		if step.EndsHistory() {
+		if step.Restores() || step.EndsHistory() && backups == nil {
 			return slices.Contains(backups, step.Backup)
 		}
 		if step.Backup != "" && p.changes(strings.Join(step.Target, "")) {

@@ -29,5 +29,7 @@ steps:
   - restart: m1
   - move-leader: m3
   - compare
+  - kill: [m1, m2]
   - backup: {name: purged, from: m3}
+  - recover: force-new-cluster # from a WAL that no longer has its first entries
   - restore: purged

@@ -1,0 +1,26 @@
+package e2e
+
+import (
+	"fmt"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+)
+
+// No wrapper script can break these promises of docs/developers/backup-tools.md.
+var _ = DescribeTable("an etcd with a defect in its recovery code fails a built-in file", Label("cli", "defects", "full"),
+	func(ctx SpecContext, name, file, earlierBuilds string, want wantFinding) {
+		u := processUser()
+		u.env = append(u.env, "DEFECT="+name)
+		p := u.run("rehearse", "--scenario", "builtin/"+file, "--etcd", earlierBuilds+etcdWithDefects(ctx))
+		p.expectExit(ctx, 1)
+		Expect(p.report().Verdict.Findings).To(ContainElement(findingOf(name, want)))
+		AddReportEntry(defectEntry, fmt.Sprintf("| `%s` | `%s` |\n", name, want.kind))
+	},
+	Entry("an abandoned download", "abandoned-snapshot", "restore.yaml", "", wantFinding{verify.BadTool, "abandoned"}),
+	Entry("a refused HashKV", "hash-refused", "restore.yaml", "", wantFinding{verify.WrongHash, "refuses"}),
+	Entry("an old learner", "force-keeps-learner", "seed-and-force.yaml", "", wantFinding{verify.Stray, "member list"}),
+	Entry("a rollback of young members", "downgrade-without-snapshot", "upgrade/rollback.yaml", "3.6,", wantFinding{verify.Ended, ""}),
+)
