@@ -152,3 +152,9 @@ func TestIncompleteSpecNamesDefaultSpec(t *testing.T) {
 		g.Expect(Derived(s).Check()).To(MatchError(Not(ContainSubstring("DefaultSpec"))))
 	}
 }
+
+func TestAnImpossibleStepNamesTheSettingsThatWereIgnored(t *testing.T) {
+	s := DefaultSpec()
+	s.Scenario = "{members: 5, steps: [kill: m5]}"
+	NewWithT(t).Expect(s.Check()).To(MatchError(ContainSubstring("Spec.Members")))
+}

@@ -50,7 +50,11 @@ func (s Spec) checkScenario() error {
 			return InScenarioFile(s, &scenario.Error{Line: step.Line, Text: reason})
 		}
 	}
-	return InScenarioFile(s, parsed.Check(s.Members))
+	err = InScenarioFile(s, parsed.Check(s.Members))
+	if ignored := s.settingWarnings(); err != nil && !s.isDerived && len(ignored) > 0 { // the steps may be written for those settings
+		return fmt.Errorf("%w. Note that %s", err, strings.Join(ignored, ", and "))
+	}
+	return err
 }
 
 // Suits reports whether the spec's cluster and clients allow a step.
