@@ -17,7 +17,11 @@ func abortSuite(ctx context.Context, reason error) {
 			select {}
 		}
 	}()
-	failer := reflect.ValueOf(nodeContext(ctx)).Elem().FieldByName("suite").Elem().FieldByName("failer")
-	abort := reflect.NewAt(failer.Type().Elem(), failer.UnsafePointer()).MethodByName("AbortSuite")
-	abort.Call([]reflect.Value{reflect.ValueOf(reason.Error()), reflect.Zero(abort.Type().In(1))})
+	field := func(parent reflect.Value, name string) reflect.Value {
+		unexported := reflect.Indirect(parent).FieldByName(name)
+		return reflect.NewAt(unexported.Type(), unexported.Addr().UnsafePointer()).Elem()
+	}
+	suite := field(reflect.ValueOf(nodeContext(ctx)), "suite")
+	location := field(suite, "currentNode").FieldByName("CodeLocation")
+	field(suite, "failer").MethodByName("AbortSuite").Call([]reflect.Value{reflect.ValueOf(reason.Error()), location})
 }

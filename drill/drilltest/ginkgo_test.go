@@ -192,6 +192,7 @@ func TestASkipExcusesOnlyItsOwnSpec(t *testing.T) {
 	s := startUserSuite(t, "an ordered container.*")
 	s.end(1)
 	s.g.Expect(s.failure().Message).To(gomega.ContainSubstring("did not pass its final verification"))
+	s.g.Expect(s.failure().Location.FileName).To(gomega.HaveSuffix("ginkgo_test.go"))
 }
 
 func TestASpecsOwnFailureIsNotBlamedOnItsLastStep(t *testing.T) {
