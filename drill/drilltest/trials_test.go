@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/onsi/gomega"
@@ -35,7 +36,7 @@ func defects() map[string][]string {
 		"restore-default-directory":  {`set -- "$@" --data-dir default.etcd`},
 		"restore-wal-directory":      {`set -- "$@" --wal-dir=`},
 		"restore-used-wal-directory": {`rm -r wal`},
-		"restore-corrupt":            {skipsHashCheck},
+		"restore-corrupt":            {skipsHashCheck, `: >snapshot.db`},
 		"restore-skip-hash-check":    {skipsHashCheck + "=false"},
 		"restore-membership":         {`set -- "$@" --name trial`, `set -- "$@" --initial-advertise-peer-urls http://127.0.0.1:1`},
 		"restore-peer-urls":          {`set -- "$@" --initial-advertise-peer-urls http://127.0.0.1:1`},
@@ -87,6 +88,7 @@ func runnerWith(t *testing.T, m *harness.Member, defect string) backuptool.Runne
 
 func TestEachTrialFailsOnlyForABrokenTool(t *testing.T) {
 	etcd := startWrapped(t)
+	putAndCompact(t, etcd, "large", strings.Repeat("x", 300<<10), false)
 	source := etcd.Backup()
 	m := etcd.Member("m1")
 	for _, name := range backuptool.TrialNames() {

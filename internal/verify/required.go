@@ -71,7 +71,7 @@ func (w Waiver) Text() string {
 		NotServed:         "this kube-apiserver does not serve some of the group's resources",
 		NeedsWebhook:      "some of the group's objects need a conversion webhook",
 		NoTools:           "the runtime or the etcd build cannot run etcd's backup tools",
-		NoTrial:           "these trials need local processes and a build with etcdctl",
+		NoTrial:           "these trials need local processes, etcdctl or a larger database",
 		KnownBug:          "this release of etcd is known to fail the check",
 		Benchmark:         "a benchmark only compares the members with the backup",
 		NoReference:       "there is no backup or other member to compare with",

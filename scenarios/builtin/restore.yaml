@@ -2,6 +2,7 @@
 name: Restores
 profile: hash-checks
 keys: 300
+value-size: 1024 # a smaller database would be sent before its download can be abandoned
 workers: 4
 steps:
   # The tools get unusual and invalid input

@@ -97,6 +97,9 @@ func (t *trial) attempt(ctx context.Context, command string) (output, refusal st
 	if t.hasEnded() {
 		return "", ""
 	}
+	if !strings.HasPrefix(command, SaveCommand) { // no other command may change its input
+		defer t.watch(ctx, fileName)()
+	}
 	output, err := t.run(ctx, command, harness.Tool{Dir: t.dir, Env: t.env, Connect: t.connect}, trialTimeout)
 	var failure *Error
 	if !errors.As(err, &failure) {

@@ -41,7 +41,6 @@ func (t *trial) restore(dir string) string {
 }
 
 func restoreIntact(ctx context.Context, t *trial) {
-	defer t.watch(ctx, fileName)()
 	t.accept(ctx, t.restore("new/parent/data"))
 	t.expectPrivate("new/parent/data/" + databaseFile)
 	t.expectFile("new/parent/data/member/wal/" + FirstWALFile)
@@ -105,7 +104,6 @@ func restoreCorrupt(ctx context.Context, t *trial) {
 func restoreWithoutHashCheck(ctx context.Context, t *trial) {
 	restoreAfter := func(change func(string) error, dir string) {
 		t.must(change(t.path(fileName)))
-		defer t.watch(ctx, fileName)()
 		t.accept(ctx, t.restore(dir)+" --skip-hash-check")
 		t.expectFile(path.Join(dir, databaseFile))
 	}

@@ -119,8 +119,17 @@ func abandonDownload(ctx context.Context, t *trial) {
 	t.must(err)
 }
 
+// readFirstByte abandons a download while the member is still sending. With gRPC's smallest window, it can be less than four windows ahead.
 func readFirstByte(ctx context.Context, m *harness.Member) error {
-	client, err := collect.Dial(ctx, m, harness.Patient)
+	const window = 64 << 10
+	size, err := admin.DatabaseSize(ctx, m)
+	if err != nil {
+		return err
+	}
+	if size < 4*window {
+		return harness.Unsupported("the database is too small for a download to be interrupted")
+	}
+	client, err := collect.Dial(ctx, m, harness.Patient, func(access *harness.Access) { access.WindowBytes = window })
 	if err != nil {
 		return err
 	}

@@ -26,7 +26,6 @@ func describeDatabase(ctx context.Context, t *trial) {
 		return
 	}
 	t.must(removeHash(t.path(fileName)))
-	defer t.watch(ctx, fileName)()
 	output := t.accept(ctx, t.status())
 	want := fmt.Sprintf("%x, %d, ", facts.Hash, facts.Revision)
 	t.expect(strings.Contains(output, want), fmt.Sprintf("printed %q instead of the hash and revision %q", failureLine(output), want))
