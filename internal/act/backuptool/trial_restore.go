@@ -22,7 +22,7 @@ func restorePromises() []promise {
 		{"restore-intact", "restore an intact snapshot into a private database, and leave the snapshot unchanged", restoreIntact},
 		{verify.TrialEmptyDirectory, "fill an empty directory, such as a mounted volume", restoreIntoEmptyDirectory},
 		{"restore-used-directory", "refuse a data directory that is not empty, and leave it unchanged", restoreIntoUsedDirectory},
-		{"restore-default-directory", "restore into NAME.etcd without --data-dir", restoreIntoDefaultDirectory},
+		{"restore-default-directory", "either require --data-dir, or default to NAME.etcd", restoreIntoDefaultDirectory},
 		{"restore-wal-directory", "put the WAL in --wal-dir", restoreWithWALDirectory},
 		{"restore-used-wal-directory", "refuse a --wal-dir that is not empty, and leave it unchanged", restoreWithUsedWALDirectory},
 		{"restore-corrupt", "refuse a snapshot that is changed, truncated or missing", restoreCorrupt},
@@ -72,9 +72,11 @@ func restoreIntoUsedDirectory(ctx context.Context, t *trial) {
 
 func restoreIntoDefaultDirectory(ctx context.Context, t *trial) {
 	member := soleMember()
-	t.accept(ctx, t.tool+" snapshot restore "+fileName+" --name "+member.Name+
+	_, refusal := t.attempt(ctx, t.tool+" snapshot restore "+fileName+" --name "+member.Name+
 		" --initial-cluster "+member.InitialCluster+" --initial-advertise-peer-urls "+member.PeerURLs)
-	t.expectFile(path.Join(member.Name+".etcd", databaseFile))
+	if refusal == "" { // etcdutl 3.5 requires the flag
+		t.expectFile(path.Join(member.Name+".etcd", databaseFile))
+	}
 }
 
 func restoreWithWALDirectory(ctx context.Context, t *trial) {
