@@ -48,8 +48,8 @@ var _ = Describe("a cluster that has lost its majority", Label("etcd", "disaster
 			Expect(plan.Commands).NotTo(ContainElement(ContainSubstring("--skip-hash-check")))
 			Expect(plan.HashChecked).To(BeTrue())
 			if report := etcd.Report(); report.Runtime.Name != "kube" { // there, etcdutl cannot be given other files
-				Expect(report.Verdict.Checks).To(
-					ContainElement(And(HaveField("Check", BeEquivalentTo("hash-check")), HaveField("State", BeEquivalentTo("passed")))),
+				Expect(report.Verdict.Claims).To(
+					ContainElement(And(HaveField("Name", "hash-check"), HaveField("State", "proved"))),
 					"etcdutl should have refused a wrong hash and a missing one")
 			}
 		},
