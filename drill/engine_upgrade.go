@@ -64,7 +64,7 @@ func (e *engine) followBuilds() {
 	d.spec.Etcd = in.builds[e.history.oldest].Name
 	d.originalEtcd = in.prepared[e.history.oldest] // the clients' responses are judged for the whole history
 	d.restoreEtcd = in.prepared[oldest]            // for the crash test, and for the clients that misbehave
-	if timeout := in.electionTimeout(); timeout > 0 {
+	if timeout := d.stepElectionTimeout(); timeout > 0 {
 		e.drill.opts.ReadyWithin = max(e.drill.opts.ReadyWithin, election.Allow(defaultReadyTimeout, timeout))
 		d.opts.ReadyWithin = e.drill.opts.ReadyWithin
 	}

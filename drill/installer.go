@@ -15,6 +15,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/act/admin"
 	"github.com/etcd-drill/etcd-drill/internal/scenario"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
+	"github.com/etcd-drill/etcd-drill/internal/sys/election"
 )
 
 // installer gives a scenario's members the builds and flags that its steps call for. The engine and the drills of its histories share it.
@@ -45,13 +46,16 @@ func newInstaller(d *Drill, state *scenario.State) *installer {
 	return in
 }
 
+// inScenario reports whether the drill records a scenario's history, or its crash test. Steps then decide the members' builds and flags.
+func (d *Drill) inScenario() bool { return d.history > 0 }
+
 // install returns the cluster in which the named members, which are not running, have their planned builds and flags. Outside a scenario,
 // it changes nothing.
 func (d *Drill) install(ctx context.Context, cluster *harness.Cluster, names ...string) (*harness.Cluster, error) {
-	in := d.installer
-	if in == nil {
+	if !d.inScenario() {
 		return cluster, nil
 	}
+	in := d.installer
 	for _, name := range names {
 		m, err := cluster.Member(name)
 		if err != nil {
@@ -62,7 +66,10 @@ func (d *Drill) install(ctx context.Context, cluster *harness.Cluster, names ...
 		if m.Etcd() == etcd && slices.Equal(in.flags[m], flags) {
 			continue
 		}
-		args := Spec{EtcdFlags: strings.Join(flags, " ")}.EtcdArgs()
+		var args []string
+		for _, setting := range flags {
+			args = append(args, "--"+setting)
+		}
 		if cluster, err = cluster.Reinstall(ctx, name, etcd, args, d.nextGeneration()); err != nil {
 			return nil, err
 		}
@@ -79,7 +86,7 @@ func (d *Drill) install(ctx context.Context, cluster *harness.Cluster, names ...
 // (server/etcdserver/cluster_util.go, allowedVersionRange). The members on the earlier build keep the cluster version down.
 func (d *Drill) allowJoining(ctx context.Context, cluster *harness.Cluster, via string) error {
 	in := d.installer
-	if in == nil || !in.plan.HasChangedBuilds() {
+	if !d.inScenario() || !in.plan.HasChangedBuilds() {
 		return nil
 	}
 	m, err := cluster.Member(via)
@@ -101,21 +108,22 @@ func (in *installer) versionOf(m *harness.Member) string {
 }
 
 // stepFlags returns the flags that steps have set for any of the members. It returns none outside a scenario.
-func (in *installer) stepFlags() (settings []string) {
-	if in == nil {
+func (d *Drill) stepFlags() (settings []string) {
+	if !d.inScenario() {
 		return nil
 	}
-	for _, name := range in.plan.Members() {
-		settings = append(settings, in.plan.FlagsOf(name)...)
+	plan := d.installer.plan
+	for _, name := range plan.Members() {
+		settings = append(settings, plan.FlagsOf(name)...)
 	}
 	return settings
 }
 
-// electionTimeout returns the longest election timeout that a step has set for a member, or 0.
-func (in *installer) electionTimeout() (longest time.Duration) {
-	for _, setting := range in.stepFlags() {
+// stepElectionTimeout returns the longest election timeout that a step has set for a member, or 0.
+func (d *Drill) stepElectionTimeout() (longest time.Duration) {
+	for _, setting := range d.stepFlags() {
 		if strings.HasPrefix(setting, spec.ElectionFlag+"=") {
-			longest = max(longest, Options{}.electionTimeout(Spec{EtcdFlags: setting}))
+			longest = max(longest, election.Timeout([]string{setting}))
 		}
 	}
 	return longest
