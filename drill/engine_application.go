@@ -73,6 +73,9 @@ func (a applicationClients) beforeAction(ctx context.Context, step scenario.Step
 	case step.Succession != nil:
 		a.app.relay.HandOver(step.Succession.Old, step.Succession.New)
 	case step.Verb == scenario.Add || step.Restores(): // the new members advertise their URLs at the relay
+		next := a.engine.state.Clone()
+		next.Apply(step)
+		a.app.relay.Reclaim(next.Members())
 		return a.app.relay.Listen(ctx, step.Target)
 	}
 	return nil

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"slices"
 	"sync"
@@ -41,6 +42,7 @@ type entrance struct {
 
 	// Relay.mu guards the fields below.
 	member       string
+	former       []string // the members that have handed it over
 	disconnected bool
 	connections  map[*connection]struct{}
 }
@@ -75,7 +77,7 @@ func StartRelay(ctx context.Context, names []string, useTLS bool) (*Relay, error
 // Listen gives each named member a URL unless it has one, and adds it to the map that URLs has returned.
 func (r *Relay) Listen(ctx context.Context, names []string) error {
 	for _, name := range names {
-		if r.urls[name] != "" {
+		if r.hasEntrance(name) {
 			continue
 		}
 		port, err := tcpproxy.Reserve(ctx) // every member's certificate is valid for its address
@@ -92,6 +94,35 @@ func (r *Relay) Listen(ctx context.Context, names []string) error {
 	return nil
 }
 
+func (r *Relay) hasEntrance(name string) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.entrances[name] != nil
+}
+
+// Reclaim precedes Listen. Given the cluster's next members, it returns a URL that was handed over to its former member, unless the
+// successor stays too. The successor may still be running, so it keeps its entry in URLs.
+func (r *Relay) Reclaim(members []string) {
+	r.update(func() {
+		for _, holder := range slices.Sorted(maps.Keys(r.entrances)) {
+			e := r.entrances[holder]
+			i := slices.IndexFunc(members, func(name string) bool { return r.entrances[name] == nil && slices.Contains(e.former, name) })
+			if i >= 0 && !slices.Contains(members, holder) {
+				r.urls[members[i]] = r.urls[holder]
+				r.reassign(e, members[i])
+			}
+		}
+	})
+}
+
+// reassign makes an entrance lead to a different member. The caller must hold r.mu.
+func (r *Relay) reassign(e *entrance, member string) {
+	delete(r.entrances, e.member)
+	e.former = append(e.former, e.member)
+	e.member = member
+	r.entrances[member] = e
+}
+
 // Share lets a successor advertise the URL of the member that it will replace, unless it has already taken that over.
 func (r *Relay) Share(old, successor string) {
 	if r.urls[successor] == "" {
@@ -103,11 +134,7 @@ func (r *Relay) Share(old, successor string) {
 func (r *Relay) HandOver(old, successor string) {
 	r.Share(old, successor)
 	delete(r.urls, old)
-	r.update(func() {
-		r.entrances[successor] = r.entrances[old]
-		r.entrances[successor].member = successor
-		delete(r.entrances, old)
-	})
+	r.update(func() { r.reassign(r.entrances[old], successor) })
 }
 
 // Follow makes the URLs lead to a cluster's members as soon as these run. It does not end a Hold.
