@@ -12,14 +12,14 @@ func (r Report) checkQuestion(name string) string {
 	if verify.Check(name) == verify.CheckPrefix && r.continued() { // there is no restore point
 		return "Does the cluster have every acknowledged write, unchanged?"
 	}
-	return verify.CheckQuestion(verify.Check(name))
+	return r.reworded(verify.CheckQuestion(verify.Check(name)))
 }
 
 // Checked returns the checks that ran, or on which the verdict depends although they did not run.
 func (v view) Checked() (rows []checkRow) {
 	for _, claim := range v.Verdict.Claims {
 		if claim.State != verify.LeftOut {
-			rows = append(rows, claimRow(claim))
+			rows = append(rows, v.claimRow(claim))
 		}
 	}
 	return rows
@@ -35,16 +35,16 @@ func (v view) Unchecked() []checkRow {
 		}
 		switch i := slices.IndexFunc(rows, func(row checkRow) bool { return row.Check == claim.Name }); {
 		case i < 0:
-			rows = append(rows, claimRow(claim))
+			rows = append(rows, v.claimRow(claim))
 		case rows[i].Subjects == "":
-			rows[i].Reason = cmp.Or(claim.Text, rows[i].Reason)
+			rows[i].Reason = cmp.Or(v.reworded(claim.Text), rows[i].Reason)
 		}
 	}
 	return rows
 }
 
-func claimRow(claim verify.Claim) checkRow {
-	return checkRow{Check: claim.Name, Label: checkResult(claim.State), Class: checkClass(claim.State), Reason: claim.Text}
+func (v view) claimRow(claim verify.Claim) checkRow {
+	return checkRow{Check: claim.Name, Label: checkResult(claim.State), Class: checkClass(claim.State), Reason: v.reworded(claim.Text)}
 }
 
 // checkResult returns the display form of a check's state.

@@ -37,6 +37,8 @@ type ScenarioStep struct {
 	StartedAt time.Time     `json:"startedAt"`
 	Duration  time.Duration `json:"durationNanoseconds"`
 	Done      bool          `json:"done"` // false if the run stopped during the step
+	// Actions describes the changes that an upgrade or a downgrade has started, in order.
+	Actions []string `json:"actions,omitempty"`
 	// Unobserved is set if the step disrupted the cluster while the writers were paused, so that its gap in writes is unknown.
 	Unobserved bool `json:"unobserved,omitempty"`
 	// Missed is what an expect step observed instead of what the user requires. It is empty if the expectation was met.

@@ -28,4 +28,18 @@ func (r Report) buildLines() []string {
 	return labelLines("Builds:", []string{"etcd " + r.Scenario.buildsText()})
 }
 
-func (s *Scenario) buildsText() string { return strings.Join(s.Builds, ", then ") }
+// buildsText lists the versions in the order in which members changed to them, so it includes rollbacks.
+func (s *Scenario) buildsText() string {
+	var path []string
+	versions := map[string]string{} // by member
+	for _, change := range s.MemberChanges {
+		if change.Version != "" && change.Version != versions[change.Member] {
+			versions[change.Member] = change.Version
+			path = append(path, change.Version)
+		}
+	}
+	if path = slices.Compact(path); len(path) < len(s.Builds) { // builds have the same version, or a member did not start
+		path = s.Builds
+	}
+	return strings.Join(path, ", then ")
+}

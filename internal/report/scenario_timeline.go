@@ -144,6 +144,8 @@ func (t timeline) memberStates(changes []MemberChange, s *Scenario) (parts []seg
 		switch {
 		case change.State == MemberRemoved || until.Equal(change.At):
 			continue
+		case change.isPlannedRestart():
+			class, label = "stopped", change.faultLabel()
 		case change.State == MemberFaulty:
 			label = change.faultLabel()
 			class = fmt.Sprintf("fault%d", slices.Index(faults, label)%faultColors)
@@ -168,7 +170,7 @@ func (c MemberChange) faultLabel() string { return strings.Join(c.Faults, " + ")
 // faultLabels returns the distinct labels of the members' faults, in the order of their first appearance.
 func (s *Scenario) faultLabels() (labels []string) {
 	for _, change := range s.MemberChanges {
-		if label := change.faultLabel(); label != "" && !slices.Contains(labels, label) {
+		if label := change.faultLabel(); label != "" && !change.isPlannedRestart() && !slices.Contains(labels, label) {
 			labels = append(labels, label)
 		}
 	}
