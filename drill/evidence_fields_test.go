@@ -117,7 +117,7 @@ func otherFields() map[string]string {
 
 		"Evidence": "Format Witness Source Origin Disarmed Demands Runbook Leaderless ReadBy Incidents Incomplete CrashTested " +
 			"CrashTestSkipped Ledgers Scenario ElectionTimeout KeptKeys",
-		"Scenario":       "LastSteps Finished LeftUnrestored AddressGiven Lineage",
+		"Scenario":       "LastSteps Finished LeftUnrestored AddressGiven Lineage Warnings",
 		"Stage":          "Version SawJoin",
 		"Rollout":        "Unused",
 		"VersionReading": "Expected",
@@ -141,8 +141,9 @@ func otherFields() map[string]string {
 		"Fence":          "OldMember SizeOne SetAside InUse Removed OldEnded OldSaid OldLed OldServed Answers",
 		"FenceAnswer":    "Member ToOldID ToNewID StreamToOldID StreamToNewID Unchanged Change",
 		"Watch":          "Name Last Made Until Heard FirstHeard Clusters Cancelled Failure Caches Differences DifferingKeys",
-		"Clients":        "Transactions Unchecked Invalid Denied PermissionsUnchecked Violations Etcd TolerateKnownBugs",
-		"Violation":      "Kind Member Revision Text Symptom Lease",
+		"Clients":        "Transactions Unchecked Invalid Denied PermissionsUnchecked Violations Etcd LastEtcd TolerateKnownBugs",
+		"Violation":      "Kind Member Revision Text Symptom Lease Etcd",
+		"VersionRange":   "Oldest Newest",
 		"Use":            "Inapplicable Undone Breaches",
 		"MemberVersion":  "Member Requested Unread",
 		"Canary":         "Key Revision Dry",

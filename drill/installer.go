@@ -4,12 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
-
-	"github.com/dustin/go-humanize/english"
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/act/admin"
@@ -28,6 +25,8 @@ type installer struct {
 	flags  map[*harness.Member][]string // the flags from steps with which members have been installed
 	used   map[int]bool                 // the builds that members have run
 	newest int                          // the last of the builds that members have run in the current history
+
+	log []installation // in order
 }
 
 func newInstaller(d *Drill, state *scenario.State) *installer {
@@ -61,6 +60,7 @@ func (d *Drill) install(ctx context.Context, cluster *harness.Cluster, names ...
 		if err != nil {
 			return nil, err
 		}
+		in.log = append(in.log, installation{member: name, build: in.plan.BuildOf(name), at: time.Now()})
 		etcd := in.builds[in.plan.BuildOf(name)].Name
 		flags := in.plan.FlagsOf(name)
 		if m.Etcd() == etcd && slices.Equal(in.flags[m], flags) {
@@ -127,25 +127,6 @@ func (d *Drill) stepElectionTimeout() (longest time.Duration) {
 		}
 	}
 	return longest
-}
-
-// describe returns a phrase that says which members run which build, or "" if there has been no upgrade.
-func (in *installer) describe() string {
-	if !in.plan.HasChangedBuilds() {
-		return ""
-	}
-	members := map[int][]string{}
-	for _, name := range in.plan.Running() {
-		members[in.plan.BuildOf(name)] = append(members[in.plan.BuildOf(name)], name)
-	}
-	var parts []string
-	for _, build := range slices.Backward(slices.Sorted(maps.Keys(members))) {
-		parts = append(parts, fmt.Sprintf("%s on %s", english.WordSeries(members[build], "and"), in.builds[build]))
-	}
-	if parts == nil {
-		return ""
-	}
-	return ", with " + strings.Join(parts, ", and ")
 }
 
 // unused describes the builds that no member has run.

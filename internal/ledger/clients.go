@@ -103,6 +103,23 @@ type Watch struct {
 	// OutOfOrder describes the first out-of-order event and counts the rest.
 	OutOfOrder OutOfOrder
 	Stall      Stall
+
+	Open Period       // from before its request until after its last response
+	Etcd VersionRange // zero unless the members' builds have changed
+}
+
+// VersionRange has the etcd versions that can have given a response. They differ if the member changed its build at about that time.
+type VersionRange struct {
+	Oldest string `json:"oldest"`
+	Newest string `json:"newest"`
+}
+
+// String returns the versions as messages refer to them.
+func (r VersionRange) String() string {
+	if r.Oldest == r.Newest {
+		return "etcd " + r.Oldest
+	}
+	return "etcd " + r.Oldest + " or " + r.Newest
 }
 
 // OnlyProgressCovers reports whether the watch reached a revision up to Last through a progress notification, and not through an event.

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -30,7 +31,8 @@ type Recorder struct {
 	baseline    ledger.InitialState
 	reads       *ledger.Sorter[ledger.Read]
 	events      *ledger.Sorter[ledger.WatchEvent]
-	watches     []ledger.Watch // finished watches
+	watches     []ledger.Watch    // finished watches
+	openedAt    map[int]time.Time // by ID, for the unfinished watches
 	lastWatchID int
 }
 
@@ -43,6 +45,7 @@ func NewRecorder(digestKey []byte, scratch ledger.Scratch) *Recorder {
 	}
 	return &Recorder{
 		digestKey: digestKey,
+		openedAt:  map[int]time.Time{},
 		reads:     ledger.NewSorter(compareReads, scratch),
 		events:    ledger.NewSorter(compareEvents, scratch),
 	}
@@ -124,6 +127,7 @@ func (r *Recorder) newWatchID() int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.lastWatchID++
+	r.openedAt[r.lastWatchID] = time.Now()
 	return r.lastWatchID
 }
 
@@ -173,6 +177,8 @@ func (r *Recorder) recordEvent(event ledger.WatchEvent) {
 func (r *Recorder) recordWatch(watch ledger.Watch) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	watch.Open = ledger.Period{From: r.openedAt[watch.ID], To: time.Now()}
+	delete(r.openedAt, watch.ID)
 	r.watches = append(r.watches, watch)
 }
 

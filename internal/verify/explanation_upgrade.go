@@ -14,11 +14,7 @@ type Stage struct {
 
 // isBetween reports whether the stage has the first version or a later one, but not the end.
 func (s Stage) isBetween(first, end string) bool {
-	numbers := func(version string) []int {
-		minor, patch, _ := parseRelease(version) // an unknown version precedes all others
-		return []int{minor, patch}
-	}
-	return slices.Compare(numbers(s.Version), numbers(first)) >= 0 && slices.Compare(numbers(s.Version), numbers(end)) < 0
+	return compareReleases(s.Version, first) >= 0 && compareReleases(s.Version, end) < 0
 }
 
 // The parts of a finding's text by which explainKnownUpgrade recognizes it.

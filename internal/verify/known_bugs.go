@@ -1,6 +1,7 @@
 package verify
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 )
@@ -35,33 +36,55 @@ func knownBugs() []knownBug {
 	}
 }
 
-// knownBugOf returns the known bug that the violation matches in the clients' etcd version, and the release that fixes it.
-func (c *Clients) knownBugOf(v Violation) (_ knownBug, fix string, found bool) {
+// knownBugOf returns the known bug that has the symptom in an etcd version, and the release that fixes it.
+func knownBugOf(symptom Symptom, version string) (_ knownBug, fix string, found bool) {
 	for _, bug := range knownBugs() {
-		if fix, affected := bug.fixedIn.firstWith(c.Etcd); affected && bug.symptom == v.Symptom {
+		if fix, affected := bug.fixedIn.firstWith(version); affected && bug.symptom == symptom {
 			return bug, fix, true
 		}
 	}
 	return knownBug{}, "", false
 }
 
-// reportClientViolations records the clients' violations. One that matches a known bug says so. If the etcd build is not under test, each
-// such bug is a hazard instead of a failure.
+// oldestCause returns the oldest etcd version that can have caused a violation. A delete at the compaction revision is dropped by the
+// build that compacts (etcd#18089), so it is still missing when a later build serves that database.
+func (c *Clients) oldestCause(v Violation) string {
+	if v.Symptom == FirstDeleteMissed {
+		return c.Etcd
+	}
+	return cmp.Or(v.Etcd.Oldest, c.Etcd)
+}
+
+// remedyAfterUpgrade returns the advice for a user who is already upgrading to the given version.
+func (b knownBug) remedyAfterUpgrade(version string) string {
+	if fix, affected := b.fixedIn.firstWith(version); affected {
+		return fmt.Sprintf("etcd %s has it too. Upgrade to etcd %s or later.", version, fix)
+	}
+	return "The upgrade to etcd " + version + " fixes it."
+}
+
+// reportClientViolations records the clients' violations. One that matches a known bug says so. If the build that responded is not under
+// test, each such bug is a hazard instead of a failure.
 func (j *judge) reportClientViolations() {
 	c := j.ev.Clients
 	for _, v := range c.Violations {
-		bug, fix, known := c.knownBugOf(v)
+		version := c.oldestCause(v)
+		bug, fix, known := knownBugOf(v.Symptom, version)
 		if !known {
 			j.reportViolations([]Violation{v})
 			continue
 		}
 		name := fmt.Sprintf("etcd#%d", bug.issue)
 		remedy := "Upgrade to etcd " + fix + " or later."
+		isOldBuild := compareReleases(version, c.LastEtcd) < 0
+		if isOldBuild {
+			remedy = bug.remedyAfterUpgrade(c.LastEtcd)
+		}
 		switch {
-		case !c.TolerateKnownBugs:
+		case !c.TolerateKnownBugs && !isOldBuild:
 			f := v.finding()
 			f.Do = remedy
-			j.findings.fail(CheckClients, f, "%s. This matches the known bug %s of etcd %s", f.Text, name, c.Etcd)
+			j.findings.fail(CheckClients, f, "%s. This matches the known bug %s of etcd %s", f.Text, name, version)
 		case !slices.Contains(j.toleratedBugs, name):
 			j.toleratedBugs = append(j.toleratedBugs, name)
 			j.findings.hazards = append(j.findings.hazards, Finding{
@@ -70,7 +93,7 @@ func (j *judge) reportClientViolations() {
 				Member:   v.Member,
 				Revision: v.Revision,
 				Text: fmt.Sprintf("a watch on %s showed the known bug %s of etcd %s (%s), which does not affect the stored data",
-					v.Member, name, c.Etcd, bug.title),
+					v.Member, name, version, bug.title),
 				Do: remedy,
 			})
 		}

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/etcd-drill/etcd-drill/internal/ledger"
 )
 
 func TestKnownBugIsAHazardOnlyIfTheBuildIsNotUnderTest(t *testing.T) {
@@ -84,6 +86,34 @@ func TestRefusedHashOfACompactedBackup(t *testing.T) {
 		}
 		if claim := claimNamed(t, v, CheckMembers); strings.Contains(claim.Text, "HashKV equal") {
 			t.Errorf("%s: got %+v, want no claim about the hash", name, claim)
+		}
+	}
+}
+
+func TestKnownBugOfTheOldBuildDoesNotFailAnUpgrade(t *testing.T) {
+	const old, next = "3.4.23", "3.5.37"
+	for name, c := range map[string]struct {
+		oldest, newest, last string
+		symptom              Symptom
+		want                 Outcome
+		blamed               string
+	}{
+		"before the upgrade":       {"", "", next, EarlyProgress, Intact, old},
+		"the old build":            {old, old, next, EarlyProgress, Intact, old},
+		"during the restart":       {old, next, next, EarlyProgress, Intact, old},
+		"the new build":            {next, next, next, EarlyProgress, Damaged, next},
+		"a new build with the bug": {"3.5.7", "3.5.7", "3.5.7", EarlyProgress, Damaged, "3.5.7"},
+		"the old build compacted":  {next, next, next, FirstDeleteMissed, Intact, old},
+		"an unknown bug":           {old, next, next, "", Damaged, old + " or " + next},
+	} {
+		w := newWorld(seeded(3), ordinary)
+		w.ev.Clients = &Clients{Reads: 1, Etcd: old, LastEtcd: c.last, Violations: []Violation{
+			{Kind: WatchOrder, Symptom: c.symptom, Member: "m1", Etcd: ledger.VersionRange{Oldest: c.oldest, Newest: c.newest}},
+		}}
+		v := judged(t, w)
+		f := slices.Concat(v.Findings, v.Hazards)[0]
+		if v.Outcome != c.want || !strings.Contains(f.Text, c.blamed) || strings.Contains(f.Do, "3.4") {
+			t.Errorf("%s: got %s with %+v, want %s for etcd %s", name, v.Outcome, f, c.want, c.blamed)
 		}
 	}
 }

@@ -27,6 +27,15 @@ func parseRelease(version string) (minor, patch int, ok bool) {
 	return minor, patch, err == nil
 }
 
+// compareReleases orders two etcd versions. An unknown version precedes all others.
+func compareReleases(a, b string) int {
+	numbers := func(version string) []int {
+		minor, patch, _ := parseRelease(version)
+		return []int{minor, patch}
+	}
+	return slices.Compare(numbers(a), numbers(b))
+}
+
 // LacksBump reports whether the restore command of an etcd version has no --bump-revision flag (etcd issue 16028). It returns false if
 // the version is unknown.
 func LacksBump(version string) bool {

@@ -27,6 +27,8 @@ type Scenario struct {
 	// Lineage has the versions that members have run since the cluster was started or last recovered. It is empty without an upgrade, and
 	// serves only to explain a failure.
 	Lineage []Stage `json:"lineage,omitempty"`
+	// Warnings describes the upgrades that etcd does not support, and the members that a change of builds or flags has skipped.
+	Warnings []string `json:"warnings,omitempty"`
 }
 
 // declaredScenarioFormat is the first evidence format in which every scenario declares a check of its own, also in a Go test.
@@ -74,6 +76,9 @@ func CombineHistories(ev Evidence, histories []Verdict) Verdict {
 		}
 	}
 	v = v.withRollout(ev)
+	for _, text := range ev.Scenario.Warnings {
+		v.Hazards = append(v.Hazards, Finding{Kind: Hazard, Outcome: Intact, Text: text})
+	}
 	sortFindings(v.Findings, v.Outcome)
 	v.Findings = v.Findings[:min(len(v.Findings), MaxFindings)]
 	isDeclared := slices.ContainsFunc(ev.Required, func(q Requirement) bool { return q.Check == CheckCrashTest && q.Waived == "" })

@@ -97,6 +97,6 @@ func (j *judge) reportUnresolvedSuspects() {
 // reportMissingDelete reports that no watch received a suspect's delete event.
 func (j *judge) reportMissingDelete(s suspectKey) {
 	symptom := gapSymptom(s.watch, ledger.Record{Rev: s.revision, Delete: true})
-	j.violations.add(verify.Violation{Kind: verify.WatchGap, Symptom: symptom, Member: s.watch.Member, Revision: s.revision},
+	j.violations.add(onWatch(s.watch, verify.Violation{Kind: verify.WatchGap, Symptom: symptom, Revision: s.revision}),
 		"%s at revision %d should have removed %q, but no watch received a delete event for that key", s.cause, s.revision, s.key)
 }

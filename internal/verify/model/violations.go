@@ -8,10 +8,11 @@ package model
 import (
 	"fmt"
 
+	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// violations keeps the first violation for each kind, symptom and member, and counts the rest.
+// violations keeps the first violation for each kind, symptom, member and etcd version, and counts the rest.
 type violations []*violationGroup
 
 // violationGroup is the first violation of one kind and symptom on one member.
@@ -23,7 +24,8 @@ type violationGroup struct {
 // add records a violation and returns its group.
 func (v *violations) add(violation verify.Violation, format string, args ...any) *violationGroup {
 	for _, group := range *v {
-		if group.Kind == violation.Kind && group.Symptom == violation.Symptom && group.Member == violation.Member {
+		hasSameSource := group.Member == violation.Member && group.Etcd == violation.Etcd
+		if group.Kind == violation.Kind && group.Symptom == violation.Symptom && hasSameSource {
 			group.others++
 			return group
 		}
@@ -32,6 +34,13 @@ func (v *violations) add(violation verify.Violation, format string, args ...any)
 	group := &violationGroup{Violation: violation}
 	*v = append(*v, group)
 	return group
+}
+
+// onWatch returns the violation with the member and the etcd version that served the watch.
+func onWatch(w ledger.Watch, violation verify.Violation) verify.Violation {
+	violation.Member = w.Member
+	violation.Etcd = w.Etcd
+	return violation
 }
 
 // list returns one violation per group. Its text includes the number of further violations.

@@ -101,7 +101,7 @@ func (j *judge) checkDuplicates(w ledger.Watch, received []ledger.WatchEvent) {
 }
 
 func (j *judge) reportOrder(w ledger.Watch, format string, args ...any) {
-	j.violations.add(verify.Violation{Kind: verify.WatchOrder, Member: w.Member, Revision: j.rev},
+	j.violations.add(onWatch(w, verify.Violation{Kind: verify.WatchOrder, Revision: j.rev}),
 		"at revision %d, a watch on %s received %s", j.rev, w.Member, fmt.Sprintf(format, args...))
 }
 
@@ -111,7 +111,7 @@ func (j *judge) reportGap(w ledger.Watch, c ledger.Record) {
 	if c.Delete {
 		operation = "delete"
 	}
-	j.violations.add(verify.Violation{Kind: verify.WatchGap, Symptom: gapSymptom(w, c), Member: w.Member, Revision: c.Rev},
+	j.violations.add(onWatch(w, verify.Violation{Kind: verify.WatchGap, Symptom: gapSymptom(w, c), Revision: c.Rev}),
 		"a watch on %s missed the %s of %q at revision %d, although it started at revision %d and reached revision %d",
 		w.Member, operation, c.Key, c.Rev, w.From, w.Last)
 }
@@ -129,7 +129,7 @@ func gapSymptom(w ledger.Watch, missed ledger.Record) verify.Symptom {
 
 func (j *judge) reportWrongEvent(w ledger.Watch, key ledger.Key, format string, args ...any) {
 	j.distrustWatches = true
-	j.violations.add(verify.Violation{Kind: verify.WatchWrong, Member: w.Member, Revision: j.rev},
+	j.violations.add(onWatch(w, verify.Violation{Kind: verify.WatchWrong, Revision: j.rev}),
 		"a watch on %s received an incorrect event for %q at revision %d: %s", w.Member, key, j.rev, fmt.Sprintf(format, args...))
 }
 
@@ -156,7 +156,7 @@ func (j *judge) checkEvent(w ledger.Watch, c ledger.Record, event ledger.WatchEv
 // checkOrder reports out-of-order events and violations of the watch stream protocol.
 func (j *judge) checkOrder(w ledger.Watch) {
 	if w.ProtocolError != "" {
-		j.violations.add(verify.Violation{Kind: verify.WatchWrong, Member: w.Member},
+		j.violations.add(onWatch(w, verify.Violation{Kind: verify.WatchWrong}),
 			"a watch on %s from revision %d violated the watch protocol: %s", w.Member, w.From, w.ProtocolError)
 	}
 	if d := w.OutOfOrder; d.Revision > 0 {
@@ -171,7 +171,7 @@ func (j *judge) checkOrder(w ledger.Watch) {
 			symptom = verify.WentBack
 			text = fmt.Sprintf("a watch on %s received revision %d after revision %d", w.Member, d.Revision, d.After)
 		}
-		group := j.violations.add(verify.Violation{Kind: verify.WatchOrder, Symptom: symptom, Member: w.Member, Revision: d.Revision}, "%s", text)
+		group := j.violations.add(onWatch(w, verify.Violation{Kind: verify.WatchOrder, Symptom: symptom, Revision: d.Revision}), "%s", text)
 		group.others += d.Others
 	}
 }
@@ -182,7 +182,7 @@ func (j *judge) checkStalled(watches []ledger.Watch) {
 		if w.Stall.Revision == 0 {
 			continue
 		}
-		j.violations.add(verify.Violation{Kind: verify.WatchGap, Member: w.Member, Revision: w.Last},
+		j.violations.add(onWatch(w, verify.Violation{Kind: verify.WatchGap, Revision: w.Last}),
 			"a watch on %s from revision %d received nothing after revision %d, although the member had been at revision %d for %s",
 			w.Member, w.From, w.Last, w.Stall.Revision, w.Stall.Waited)
 	}
