@@ -52,6 +52,7 @@ type engine struct {
 	resolved []scenario.Step       // their elementary steps
 	rollout  *verify.Rollout       // nil unless steps have changed builds, and the last one has run
 	trials   []verify.Trial        // of the backup-tools steps
+	warnings []string              // see warnOfRollout
 	finished bool
 
 	leftUnrestored      bool // an application's test has ended while only a restore could recover the cluster
@@ -145,6 +146,9 @@ func (e *engine) do(ctx context.Context, step scenario.Step) error {
 		}
 		steps, err := e.expand(ctx, step)
 		if err != nil {
+			return err
+		}
+		if err := e.warnOfRollout(step, steps); err != nil {
 			return err
 		}
 		e.expanded++
@@ -359,6 +363,7 @@ func (e *engine) conclude(ctx context.Context, runErr error) (verify.Verdict, er
 	evidence.Scenario.AddressGiven = e.mayHaveOtherWriters
 	evidence.Scenario.Trials = e.trials
 	evidence.Scenario.Rollout = e.rollout
+	evidence.Scenario.Warnings = e.warnings
 	evidence.Scenario.Lineage = e.lanes.lineage(e.state)
 	var verdicts []verify.Verdict
 	for _, h := range e.histories {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/internal/act/admin"
 	"github.com/etcd-drill/etcd-drill/internal/act/reconfigure"
+	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/collect"
 	"github.com/etcd-drill/etcd-drill/internal/scenario"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
@@ -48,6 +49,17 @@ func (e *engine) checkSuccessors(steps []scenario.Step) error {
 	return nil
 }
 
+// warnOfRollout logs the new warnings about a step that is about to run, and keeps them for the evidence.
+func (e *engine) warnOfRollout(step scenario.Step, elementary []scenario.Step) error {
+	for _, warning := range without(e.state.RolloutWarnings(step, elementary, e.drill.spec.Auth), e.warnings) {
+		e.warnings = append(e.warnings, warning)
+		if err := e.drill.events.Emit(artifacts.EventWarning, "%s", warning); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // followBuilds adapts the history's drill to the members' builds and flags. What concerns the whole cluster must suit the oldest build.
 func (e *engine) followBuilds() {
 	in := e.installer
@@ -62,7 +74,7 @@ func (e *engine) followBuilds() {
 	}
 	e.history.oldest = min(e.history.oldest, oldest)
 	d.spec.Etcd = in.builds[e.history.oldest].Name
-	d.originalEtcd = in.prepared[e.history.oldest] // the clients' responses are judged for the whole history
+	d.originalEtcd = in.prepared[e.history.oldest] // an old member that returns can have any build of the history
 	d.restoreEtcd = in.prepared[oldest]            // for the crash test, and for the clients that misbehave
 	if timeout := d.stepElectionTimeout(); timeout > 0 {
 		e.drill.opts.ReadyWithin = max(e.drill.opts.ReadyWithin, election.Allow(defaultReadyTimeout, timeout))
@@ -92,15 +104,38 @@ func (e *engine) move(ctx context.Context, step scenario.Step, before *scenario.
 	return e.restart(ctx, step, before)
 }
 
-// prepareMove enables or cancels a downgrade if the step needs that, as etcd's guides describe.
+// prepareMove precedes a step that may give a member a different build. It prepares the cluster, and notes the change in the report.
 func (e *engine) prepareMove(ctx context.Context, step scenario.Step, before *scenario.State) error {
 	if step.Moves() == "" {
 		return nil
 	}
+	if err := e.prepareClusterVersion(ctx, step, before); err != nil {
+		return err
+	}
+	builds := e.installer.builds
+	name := step.Target[0]
+	next := builds[e.state.BuildOf(name)]
+	if step.Succession == nil {
+		e.noteAction(fmt.Sprintf("%s: from %s to %s", name, builds[before.BuildOf(name)], next))
+		return nil
+	}
+	if e.state.LowersClusterVersion(before) { // see Drill.allowJoining
+		e.noteAction("cluster: downgrade cancel, so that " + name + " can join")
+	}
+	e.noteAction(fmt.Sprintf("%s: replacement by %s on %s", step.Succession.Old, name, next))
+	return nil
+}
+
+// noteAction adds an action to the current step in the report.
+func (e *engine) noteAction(text string) { e.step().Actions = append(e.step().Actions, text) }
+
+// prepareClusterVersion enables or cancels a downgrade if the step needs that, as etcd's guides describe.
+func (e *engine) prepareClusterVersion(ctx context.Context, step scenario.Step, before *scenario.State) error {
 	switch {
 	case e.state.LowersClusterVersion(before):
 		return e.enableDowngrade(ctx, before, scenario.Minor(e.state.VersionOf(step.Target[0])))
 	case before.IsDowngrading() && step.Moves() == scenario.Upgrade:
+		e.noteAction("cluster: downgrade cancel")
 		if err := e.sendDowngrade(ctx, before, ""); err != nil {
 			return err
 		}
@@ -121,6 +156,7 @@ func (e *engine) enableDowngrade(ctx context.Context, before *scenario.State, mi
 		if err := e.awaitClusterVersion(ctx, before, before.CommonMinor(), false); err != nil {
 			return err
 		}
+		e.noteAction(fmt.Sprintf("cluster: downgrade enable 3.%d, which must precede the first member's downgrade", minor))
 		if err := e.sendDowngrade(ctx, before, fmt.Sprintf("3.%d.0", minor)); err != nil {
 			return err
 		}

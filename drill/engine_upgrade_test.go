@@ -75,3 +75,17 @@ func TestScenarioRejectsAFlagThatABuildLacksBeforeItStarts(t *testing.T) {
 		t.Errorf("got %v, want a usage error about the flag", err)
 	}
 }
+
+func TestScenarioSaysWhichMembersItUpgraded(t *testing.T) {
+	etcdtest.SkipIfShort(t)
+	t.Parallel()
+	s := scenarioSpec(3, "pause: m1; upgrade: [m1, m2]")
+	s.RestoreEtcd = release.Default
+	result := mustPass(t, s, scenarioOptions(t))
+	if actions := result.Scenario.Steps[1].Actions; len(actions) != 1 || !strings.HasPrefix(actions[0], "m2: ") {
+		t.Errorf("got the actions %q, want one for m2", actions)
+	}
+	if !slices.ContainsFunc(result.Verdict.Hazards, func(f drill.Finding) bool { return strings.Contains(f.Text, "skips m1") }) {
+		t.Errorf("got the warnings %+v, want one about m1", result.Verdict.Hazards)
+	}
+}

@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"cmp"
 	"io/fs"
 	"os"
 
@@ -33,8 +34,15 @@ var _ = Describe("the built-in suite", Label("etcd", "scenario"), func() {
 		for _, result := range results {
 			Expect(result.Scenario.Builds).To(HaveLen(2), result.Scenario.File)
 		}
+		enablesDowngrade := HaveField("Actions", ContainElement(ContainSubstring("downgrade enable")))
+		Expect(results).To(ContainElement(HaveField("Scenario.Steps", ContainElement(enablesDowngrade))))
 	},
 		Entry("from 3.5 to 3.6", 0, "3.5,3.6"),
 		Entry("from 3.6 to 3.7", 1, "3.6,3.7"),
 	)
+
+	It("passes an upgrade from a release with known watch bugs", Label("full"), Serial, func(ctx SpecContext) {
+		old := cmp.Or(os.Getenv(envOldEtcd), "3.5.7") // it has the same ones as Debian's 3.4.23
+		processUser().run("rehearse", "--scenario", "builtin/upgrade/in-place.yaml", "--etcd", old+",3.5").expectExit(ctx, 0)
+	})
 })

@@ -15,6 +15,9 @@ import (
 // upgradeSuite is the value of --scenario that selects the embedded files for upgrades.
 const upgradeSuite = builtinSuite + "/upgrade"
 
+// upgradeSuiteMembers is the size to which those files grow the cluster.
+const upgradeSuiteMembers = 3
+
 // eachUpgrade is a line in each of those files. The steps that follow it move the cluster to its next build.
 const eachUpgrade = "\n  # For each upgrade\n"
 
@@ -33,9 +36,14 @@ func upgradeScenarios(selected string, s drill.Spec) (scenarioSet, error) {
 	builds := spec.Builds(s)
 	if len(builds) < 2 {
 		return scenarioSet{}, fmt.Errorf("%s needs the etcd that you run and the one that you upgrade to. "+
-			"List them in that order, as in --etcd 3.5.21,3.6", selected)
+			"List them in that order, as in --etcd 3.5,3.6", selected)
+	}
+	if s.Members != 1 && s.Members != upgradeSuiteMembers {
+		return scenarioSet{}, fmt.Errorf("%s has its own cluster size: it grows from 1 member to %d. "+
+			"Remove --members, or print a file with --dry-run and change your copy", selected, upgradeSuiteMembers)
 	}
 	for i, file := range files {
+		files[i].growsCluster = true
 		start, steps, _ := strings.Cut(file.text, eachUpgrade)
 		repeated, _, _ := strings.Cut(steps, afterUpgrades)
 		files[i].text = start + strings.Repeat(eachUpgrade+repeated, len(builds)-2) + eachUpgrade + steps
@@ -59,7 +67,7 @@ func reasonToSkipDowngrade(text, first, last string) string {
 		return ""
 	}
 	if err := scenario.CheckLowering(oldest + 1); err != nil {
-		return fmt.Sprintf("%v, so only a restore leads back to etcd %s", err, first)
+		return err.Error()
 	}
 	return ""
 }

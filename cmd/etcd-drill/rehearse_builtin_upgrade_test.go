@@ -49,14 +49,30 @@ func TestUpgradeSuiteFitsEveryPath(t *testing.T) {
 
 func TestUpgradeSuiteRejectsMistakes(t *testing.T) {
 	for value, want := range map[string]string{
-		"builtin/upgrade":               "--etcd 3.5.21,3.6",
-		"builtin/upgrade/in-place.yaml": "--etcd 3.5.21,3.6",
+		"builtin/upgrade":               "--etcd 3.5,3.6",
+		"builtin/upgrade/in-place.yaml": "--etcd 3.5,3.6",
 		"builtin/upgrade/inplace.yaml":  "in-place.yaml",
 		"builtin/upgrades":              "builtin/upgrade,",
 	} {
 		r, flags := scenarioCommand(t, nil, "--scenario", value)
 		if _, err := r.loadScenarios(flags); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want an error with %q", value, err, want)
+		}
+	}
+}
+
+func TestUpgradeSuiteGrowsToItsOwnSize(t *testing.T) {
+	for members, isAccepted := range map[string]bool{"1": true, "3": true, "5": false} {
+		r, flags := scenarioCommand(t, nil, "--scenario", "builtin/upgrade", "--members", members)
+		r.spec.RestoreEtcd = release.Default
+		set, err := r.loadScenarios(flags)
+		if (err == nil) != isAccepted {
+			t.Errorf("--members %s: got %v", members, err)
+		}
+		for _, file := range set.files {
+			if _, _, err := r.parseScenario(file, flags); err != nil {
+				t.Errorf("--members %s: %v", members, err)
+			}
 		}
 	}
 }

@@ -40,6 +40,8 @@ type scenarioText struct {
 	text string
 	// needsEtcdFlags is set if --etcd-flag adds to the file's flags instead of replacing them.
 	needsEtcdFlags bool
+	// growsCluster is set if the steps add the members, so that --members must not replace the initial size.
+	growsCluster bool
 	// isSkipped is set if scenarioSet.skip will skip the file, because the builds rule out its steps. That is then no mistake.
 	isSkipped bool
 }
@@ -75,7 +77,7 @@ func (r *rehearseCommand) planScenarios(ctx context.Context, flags *pflag.FlagSe
 		if set.skip == nil {
 			r.previewRuntime(ctx, specs)
 		}
-		return r.previewScenarios(specs, flags.Changed("seed"))
+		return r.previewScenarios(ctx, specs, flags.Changed("seed"))
 	}
 	return plan{run: scenarioBatch{drillBatch: batch, shard: r.shard, skip: set.skip}.run, preview: preview}, nil
 }
@@ -165,7 +167,8 @@ func (r *rehearseCommand) parseScenario(file scenarioText, flags *pflag.FlagSet)
 	for _, setting := range parsed.Settings {
 		describesWorkload := slices.Contains([]string{"keys", "value-size", "workers", "load"}, setting.Flag)
 		isNeeded := file.needsEtcdFlags && setting.Flag == "etcd-flag" // it follows the command line's flags, and etcd uses the last value
-		isReplaced := flags.Changed(setting.Flag) && !isNeeded
+		isInitialSize := file.growsCluster && setting.Flag == "members"
+		isReplaced := flags.Changed(setting.Flag) && !isNeeded && !isInitialSize
 		if isReplaced || describesWorkload && r.spec.App != nil {
 			continue
 		}
@@ -234,7 +237,7 @@ type scenarioPreview struct {
 }
 
 // previewScenarios prints the scenarios as they were understood, with the settings that would apply. It omits a random seed.
-func (r *rehearseCommand) previewScenarios(specs []drill.Spec, seedGiven bool) error {
+func (r *rehearseCommand) previewScenarios(ctx context.Context, specs []drill.Spec, seedGiven bool) error {
 	var previews []scenarioPreview
 	var documents []string
 	for _, s := range specs {
@@ -246,6 +249,7 @@ func (r *rehearseCommand) previewScenarios(specs []drill.Spec, seedGiven bool) e
 			return setting.Flag == "seed" && !seedGiven && s.Seed == r.spec.Seed
 		})
 		documents = append(documents, parsed.String())
+		parsed.Setup.Builds = r.askBuilds(ctx, s, parsed.Steps)
 		preview := scenarioPreview{Spec: s, Warnings: r.scenarioWarnings(s, parsed)}
 		for _, step := range parsed.Steps {
 			preview.Steps = append(preview.Steps, step.String())
@@ -265,6 +269,7 @@ func (r *rehearseCommand) scenarioWarnings(s drill.Spec, parsed scenario.Scenari
 	goals := r.goalsFor(s)
 	run := scenario.Run{
 		Members:        s.Members,
+		HasAuth:        s.Auth,
 		HasApplication: s.App != nil,
 		Timeout:        r.timeout,
 		RTO:            goals.RTO,

@@ -78,15 +78,22 @@ func (s *State) expandMove(step Step, choose Chooser) ([]Step, error) {
 }
 
 func (s *State) unfitToMove(m member, step Step) string {
-	switch builds := s.rollout.builds; {
-	case step.Verb == Downgrade && m.build == 0:
-		return "runs the first build, so it has none to return to. Upgrade it first"
-	case step.Verb == Upgrade && m.build == len(builds)-1:
-		return fmt.Sprintf("already runs the last build, %s", builds[m.build])
-	case m.down || step.By == byReplacement:
-		return ""
+	needsRestart := !m.down && step.By != byReplacement
+	if reason := s.lacksBuild(m, step.Verb); reason != "" || !needsRestart {
+		return reason
 	}
 	return s.unfitToRestart(m)
+}
+
+// lacksBuild returns the reason why an Upgrade or a Downgrade has no build for the member, and otherwise "".
+func (s *State) lacksBuild(m member, verb Verb) string {
+	switch builds := s.rollout.builds; {
+	case verb == Downgrade && m.build == 0:
+		return "runs the first build, so it has none to return to. Upgrade it first"
+	case verb == Upgrade && m.build == len(builds)-1:
+		return fmt.Sprintf("already runs the last build, %s", builds[m.build])
+	}
+	return ""
 }
 
 // checkPath returns an error if etcd does not support a member's move between two builds that follow each other.
@@ -198,14 +205,6 @@ func (s *State) setFlags(name string, flags []string) {
 		s.rollout.flags = map[string][]string{}
 	}
 	s.rollout.flags[name] = flags
-}
-
-// CheckLowering returns an error if a cluster with the given minor version cannot be downgraded to the previous one.
-func CheckLowering(minor int) error {
-	if minor < FirstStorageMinor {
-		return fmt.Errorf("etcd 3.%d cannot lower the cluster version", minor)
-	}
-	return nil
 }
 
 // checkMove returns the reason why etcd does not support a step that gives a member a different build.

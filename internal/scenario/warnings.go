@@ -14,6 +14,7 @@ import (
 // Run describes how a scenario is run, as far as that decides whether it can pass.
 type Run struct {
 	Members int
+	HasAuth bool
 	// HasApplication is set if an application replaces the workload, whose writes are then unknown.
 	HasApplication bool
 	Timeout        time.Duration
@@ -23,8 +24,8 @@ type Run struct {
 	MaxLost *int64
 }
 
-// Warnings returns the reasons why a scenario that Check accepts cannot pass even with a correct etcd, or does not do what its steps say,
-// whichever members its targets select. They are in the order of their lines.
+// Warnings returns the reasons why a scenario that Check accepts cannot pass even with a correct etcd, does not do what its steps say,
+// or is not supported by etcd, whichever members its targets select. They are in the order of their lines.
 func (s Scenario) Warnings(run Run) []*Error {
 	var certain []warning
 	isFirst := true
@@ -86,6 +87,7 @@ func (s Scenario) predict(run Run, random *rand.Rand) ([]warning, bool) {
 		if err != nil {
 			return nil, false
 		}
+		p.checkRollout(step, elementary, before)
 		for _, step := range elementary {
 			if step.Verb == Heal {
 				p.checkHeal(step, before, sim.state)
@@ -130,6 +132,15 @@ func (s Scenario) predict(run Run, random *rand.Rand) ([]warning, bool) {
 func mayChangeApplication(step Step) bool {
 	onlyObserves := step.Call == "check" || step.Call == "outage"
 	return step.Writes > 0 || step.Verb == App && !onlyObserves
+}
+
+// checkRollout adds a step's RolloutWarnings, unless an earlier step has them too.
+func (p *prediction) checkRollout(step Step, elementary []Step, before *State) {
+	for _, text := range before.RolloutWarnings(step, elementary, p.run.HasAuth) {
+		if !slices.ContainsFunc(p.warnings, func(w warning) bool { return w.text == text }) {
+			p.warn(step.Line, "rollout", "%s", text)
+		}
+	}
 }
 
 // checkHeal warns if a heal has no effect, because the only members that are down have lost their data.
