@@ -28,6 +28,9 @@ const (
 	minorityWindow = 10 * time.Second
 	// readTimeout is the timeout for one request to a member.
 	readTimeout = time.Second
+	// portCloseTimeout is how long a port may stay open after its member has exited. If the container engine runs in a virtual machine, the
+	// port is forwarded, and Lima updates such ports only every 3s.
+	portCloseTimeout = 10 * time.Second
 	// observeTimeout is how long to try to determine whether quorum was lost. It allows for confirming that a survivor's reads fail.
 	observeTimeout = 30*time.Second + 2*confirmReadTimeout
 	// degradedObserveTimeout replaces observeTimeout for a fault that only degrades the cluster (Traits.Degrades), such as a slow disk. Under
@@ -199,16 +202,20 @@ func observeRunningVictims(ctx context.Context, o *Outage) error {
 	return group.Wait()
 }
 
-// checkPortClosed returns a quorumKeptError if a TCP connection to clientURL succeeds.
+// checkPortClosed returns a quorumKeptError if TCP connections to clientURL still succeed after portCloseTimeout.
 func checkPortClosed(ctx context.Context, name, clientURL string) error {
 	parsed, err := url.Parse(clientURL)
 	if err != nil {
 		return fmt.Errorf("parse client URL of %s: %w", name, err)
 	}
 	dialer := net.Dialer{Timeout: readTimeout}
-	conn, err := dialer.DialContext(ctx, "tcp", parsed.Host)
-	if err != nil {
-		return await.Err(ctx) // a refused or timed-out connection is the expected result
-	}
-	return errors.Join(quorumKeptError{reason: fmt.Sprintf("the client port of %s still accepts connections", name)}, conn.Close())
+	condition := await.Condition{Name: "the client port of " + name + " to close", Timeout: portCloseTimeout}
+	err = await.Until(ctx, condition, func(context.Context) error {
+		conn, err := dialer.DialContext(ctx, "tcp", parsed.Host) // the end of the wait must not look like a closed port
+		if err != nil {
+			return nil //nolint:nilerr // a refused or timed-out connection is the expected result
+		}
+		return errors.Join(quorumKeptError{reason: fmt.Sprintf("the client port of %s still accepts connections", name)}, conn.Close())
+	})
+	return cmp.Or(await.Err(ctx), err)
 }

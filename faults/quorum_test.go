@@ -5,7 +5,10 @@ import (
 	"errors"
 	"math/rand/v2"
 	"net"
+	"net/http/httptest"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/etcd-drill/etcd-drill/harness"
 )
@@ -26,11 +29,8 @@ func (unwatchedNode) Wait(context.Context) (harness.Exit, error) {
 }
 
 func TestOpenPortIsIgnoredOnlyIfTheAddressWasReleased(t *testing.T) {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer listener.Close() //nolint:errcheck // nothing was written
+	server := httptest.NewServer(nil)
+	defer server.Close()
 	for name, c := range map[string]struct {
 		node           harness.Node
 		releases, lost bool
@@ -49,9 +49,24 @@ func TestOpenPortIsIgnoredOnlyIfTheAddressWasReleased(t *testing.T) {
 			t.Fatal(err)
 		}
 		outage := newOutage(Kill(All), Scene{Cluster: cluster, Pick: rand.New(rand.NewPCG(1, 0))}, cluster.Members())
-		proof, err := observeQuorum(t.Context(), outage, map[string]string{"m1": "http://" + listener.Addr().String()})
-		if err != nil || proof.Lost != c.lost {
-			t.Errorf("%s: got %+v, %v; want quorum lost: %t", name, proof, err, c.lost)
-		}
+		synctest.Test(t, func(t *testing.T) {
+			proof, err := observeQuorum(t.Context(), outage, map[string]string{"m1": server.URL})
+			if err != nil || proof.Lost != c.lost {
+				t.Errorf("%s: got %+v, %v; want quorum lost: %t", name, proof, err, c.lost)
+			}
+		})
 	}
+}
+
+func TestForwardedPortMayCloseLate(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		listener, err := net.Listen("tcp", "127.0.0.1:0")
+		if err != nil {
+			t.Fatal(err)
+		}
+		time.AfterFunc(3*time.Second, func() { _ = listener.Close() })
+		if err := checkPortClosed(t.Context(), "m1", "http://"+listener.Addr().String()); err != nil {
+			t.Error(err)
+		}
+	})
 }
