@@ -11,22 +11,34 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
-// nameByPath identifies an etcd that a runbook started without subprocess.NameVariable, for example with "env -i". If an argument is a path
-// inside a run's work directory, it returns the name that this run gives to processes started by the user. Otherwise it returns "".
+// nameByPath identifies an etcd that a runbook started, if subprocess.NameVariable is missing, as after "env -i", or cannot be read, as on
+// macOS. If an argument or the working directory is inside a run's work directory, it returns the name that this run gives to processes
+// started by the user. Otherwise it returns "".
 //
 // Cleanup kills the processes that are identified here. Binaries other than etcd are therefore ignored, because they may only be reading a
 // file in the work directory, and so are processes that the current user is not permitted to signal.
 func nameByPath(proc *process.Process, args []string) string {
-	if name, err := proc.Name(); err != nil || name != "etcd" {
+	if !isEtcd(proc, args) {
 		return ""
 	}
 	if syscall.Kill(int(proc.Pid), 0) != nil { // signal 0 only checks for permission
 		return ""
 	}
-	if traces := workDirsIn(args); len(traces) > 0 {
+	cwd, _ := proc.Cwd() // fails if the process has exited
+	if traces := workDirsIn(append(args, cwd)); len(traces) > 0 {
 		return subprocess.Name(traces[0].RunID, userProcess)
 	}
 	return ""
+}
+
+// isEtcd reports whether a process was started as etcd. Its name is not enough, because macOS names a process after the target of a
+// symbolic link, such as the one for the embedded etcd.
+func isEtcd(proc *process.Process, args []string) bool {
+	if filepath.Base(args[0]) == "etcd" {
+		return true
+	}
+	name, err := proc.Name()
+	return err == nil && name == "etcd"
 }
 
 // workDirOf returns the work directory of the given run, if the process's working directory, arguments or environment refer to it.

@@ -80,6 +80,20 @@ func TestSweepKillsEtcdWithoutEnvironment(t *testing.T) {
 	}
 }
 
+// On macOS, a runbook's member has the name of etcd-drill's binary, and its environment cannot be read.
+func TestSweepKillsEtcdWithADifferentProcessName(t *testing.T) {
+	run := newRun(t, filepath.Join(t.TempDir(), "work"))
+	for dataDir, cwd := range map[string]string{filepath.Join(run.WorkDir(), "data"): "/", "data": run.WorkDir()} {
+		cmd := exec.Command("sh", "-c", "echo; read line", "--data-dir", dataDir)
+		cmd.Args[0] = "etcd"
+		cmd.Dir = cwd
+		startIdle(t, cmd)
+		if removed, err := newRuntime(t).Sweep(t.Context(), run.ID()); err != nil || removed != 1 {
+			t.Errorf("--data-dir %s in %s: got %d, %v, want one killed process", dataDir, cwd, removed, err)
+		}
+	}
+}
+
 // A runbook and the processes that it starts can run in any directory. Cleanup must still be able to tell that their run is active.
 func TestTracesFindWorkDirOfUserProcesses(t *testing.T) {
 	other := newRun(t, filepath.Join(t.TempDir(), "work"))
