@@ -13,6 +13,7 @@ import (
 	"github.com/moby/moby/api/types/container"
 
 	"github.com/etcd-drill/etcd-drill/harness/release"
+	"github.com/etcd-drill/etcd-drill/internal/sys/etcdarch"
 )
 
 // versionTimeout limits the version check of an image. A busy engine can take seconds to start a container.
@@ -64,6 +65,7 @@ func (r *Runtime) runInImage(ctx context.Context, image, binary, arg string) (_ 
 		Image:      image,
 		Entrypoint: []string{binary},
 		Cmd:        []string{arg},
+		Env:        etcdarch.Environment(r.facts.arch),
 		Labels:     map[string]string{labelRun: run.ID()},
 	}, &container.HostConfig{
 		NetworkMode:    "none",

@@ -6,10 +6,12 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 
 	"github.com/etcd-drill/etcd-drill/harness/release"
+	"github.com/etcd-drill/etcd-drill/internal/sys/etcdarch"
 	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
@@ -58,8 +60,12 @@ func (r *Runtime) find(ctx context.Context, etcd string) (etcdBuild, error) {
 
 // environment returns this process's environment without the variables that affect etcd. etcd reads every flag from an ETCD_* variable
 // (pkg/flags/flag.go, SetFlagsFromEnv), and notifies systemd if NOTIFY_SOCKET is set.
-func environment() []string {
-	return slices.DeleteFunc(os.Environ(), func(variable string) bool {
+func environment() []string { return environmentOn(runtime.GOARCH) }
+
+// environmentOn implements environment, and adds what etcd needs to start on the given architecture.
+func environmentOn(arch string) []string {
+	inherited := slices.DeleteFunc(os.Environ(), func(variable string) bool {
 		return strings.HasPrefix(variable, "ETCD") || strings.HasPrefix(variable, "NOTIFY_SOCKET=")
 	})
+	return append(inherited, etcdarch.Environment(arch)...)
 }
