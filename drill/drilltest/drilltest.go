@@ -50,6 +50,9 @@
 // Import it only from tests. It re-executes the test binary to run members, to inject faults and to read backups. Those processes
 // run your init functions in the test's directory, but neither the tests nor TestMain.
 //
+// If a drill is the first to use testcontainers-go, it disables the reaper for the whole test binary. To keep the reaper for your own
+// containers, call testcontainers.ReadConfig first.
+//
 // The API of this package stays compatible in later releases.
 package drilltest
 

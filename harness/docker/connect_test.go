@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -14,11 +13,18 @@ import (
 	"github.com/moby/moby/client"
 )
 
-// DOCKER_HOST specifies the default socket, while the testcontainers configuration points to a different engine that responds. The test
-// runs in a child process, because testcontainers reads its configuration only once.
+// DOCKER_HOST specifies the default socket, while the testcontainers configuration points to a different engine that responds.
 func TestConnectTriesOnlyConfiguredEngine(t *testing.T) {
-	const childEnv = "ETCD_DRILL_TEST_NAMED_ENGINE"
-	if os.Getenv(childEnv) != "" {
+	other := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Api-Version", "1.44")
+		w.Header().Set("Content-Type", "application/json")
+		io.WriteString(w, "{}") //nolint:errcheck // the client reports a failed write
+	}))
+	defer other.Close()
+	home := t.TempDir()
+	settings := "tc.host=" + strings.Replace(other.URL, "http://", "tcp://", 1) + "\n"
+	check(t, os.WriteFile(filepath.Join(home, ".testcontainers.properties"), []byte(settings), 0o600))
+	inOwnProcess(t, []string{"HOME=" + home, client.EnvOverrideHost + "=" + client.DefaultDockerHost}, func() {
 		var host string
 		var connectErr *ConnectError
 		engine, err := connect(t.Context(), dockerContext{})
@@ -32,21 +38,5 @@ func TestConnectTriesOnlyConfiguredEngine(t *testing.T) {
 		if host != client.DefaultDockerHost {
 			t.Errorf("got engine %s (%v), want the default socket", host, err)
 		}
-		return
-	}
-	other := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		w.Header().Set("Api-Version", "1.44")
-		w.Header().Set("Content-Type", "application/json")
-		io.WriteString(w, "{}") //nolint:errcheck // the client reports a failed write
-	}))
-	defer other.Close()
-	home := t.TempDir()
-	settings := "tc.host=" + strings.Replace(other.URL, "http://", "tcp://", 1) + "\n"
-	check(t, os.WriteFile(filepath.Join(home, ".testcontainers.properties"), []byte(settings), 0o600))
-	self := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$", "-test.v")
-	self.Env = append(os.Environ(), childEnv+"=1", "HOME="+home, client.EnvOverrideHost+"="+client.DefaultDockerHost)
-	output, err := self.CombinedOutput()
-	if err != nil || !strings.Contains(string(output), "--- PASS: "+t.Name()) {
-		t.Errorf("%v\n%s", err, output)
-	}
+	})
 }

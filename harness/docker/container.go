@@ -11,6 +11,8 @@ import (
 	"github.com/moby/moby/api/types/mount"
 	"github.com/moby/moby/api/types/network"
 	"github.com/testcontainers/testcontainers-go"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/etcdarch"
 )
 
 // containerSpec describes a container to create.
@@ -46,7 +48,7 @@ func (s *site) create(ctx context.Context, spec containerSpec) (testcontainers.C
 		ExposedPorts: []string{clientPort + "/tcp", peerPort + "/tcp"},
 		ConfigModifier: func(c *container.Config) {
 			c.User = s.user()
-			c.Env = append(c.Env, spec.env...)
+			c.Env = slices.Concat(c.Env, etcdarch.Environment(s.runtime.facts.arch), spec.env)
 			c.NetworkDisabled = spec.offline // even the network mode "none" has a setup step that delays the start
 			c.Healthcheck = &container.HealthConfig{Test: []string{"NONE"}}
 		},
@@ -79,7 +81,7 @@ func (s *site) create(ctx context.Context, spec containerSpec) (testcontainers.C
 	defer cancel()
 	created, err := s.runtime.provider.CreateContainer(createCtx, request)
 	if err != nil {
-		return nil, fmt.Errorf("create container %s: %w", spec.name, err)
+		return nil, fmt.Errorf("create container %s: %w", spec.name, explainReaper(created, err))
 	}
 	return created, ctx.Err()
 }

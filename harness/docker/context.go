@@ -119,7 +119,7 @@ func (c dockerContext) tlsFile(name string) string {
 
 // withEnvironment calls f while the environment variables of this process specify the context's engine. testcontainers does not read
 // Docker contexts, and has no option for the engine's address.
-func (c dockerContext) withEnvironment(f func() error) (err error) {
+func (c dockerContext) withEnvironment(f func() error) error {
 	if c.host == "" {
 		return f()
 	}
@@ -128,18 +128,5 @@ func (c dockerContext) withEnvironment(f func() error) (err error) {
 		variables[client.EnvOverrideCertPath] = c.tlsDir
 		variables[client.EnvTLSVerify] = "1"
 	}
-	for name, value := range variables {
-		previous, wasSet := os.LookupEnv(name)
-		if err := os.Setenv(name, value); err != nil {
-			return err
-		}
-		defer func() {
-			if wasSet {
-				err = errors.Join(err, os.Setenv(name, previous))
-			} else {
-				err = errors.Join(err, os.Unsetenv(name))
-			}
-		}()
-	}
-	return f()
+	return withVariables(variables, f)
 }

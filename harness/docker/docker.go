@@ -80,6 +80,7 @@ type Runtime struct {
 	info     system.Info
 	facts    engineFacts
 	images   *release.Stock[image]
+	leases   imageLeases
 	stall    time.Duration // how long the pull of an official image may make no progress
 
 	helperMu     sync.Mutex
@@ -92,32 +93,16 @@ var (
 	_ harness.Resident = (*Runtime)(nil)
 )
 
-// ErrReaperOn is returned by New if the testcontainers reaper (Ryuk) is enabled. The reaper is a privileged container whose image must be
-// pulled, and it may remove stopped members while a drill is inspecting them. See DisableReaper.
-var ErrReaperOn = errors.New("the testcontainers reaper is enabled")
-
-// DisableReaper sets TESTCONTAINERS_RYUK_DISABLED and silences the testcontainers logger for this process. Call it before anything else
-// uses testcontainers, which reads its configuration only once; otherwise it fails. Runtime.Sweep cleans up after dead runs instead of the
-// reaper.
-func DisableReaper() error {
-	if err := os.Setenv("TESTCONTAINERS_RYUK_DISABLED", "true"); err != nil {
-		return fmt.Errorf("disable reaper: %w", err)
-	}
-	tclog.SetDefault(tclog.NewNoopLogger())
-	if !testcontainers.ReadConfig().Config.RyukDisabled {
-		return fmt.Errorf("%w and cannot be disabled, because testcontainers has already read its configuration", ErrReaperOn)
-	}
-	return nil
-}
-
 // New connects to the engine at DOCKER_HOST, in the current Docker context or at the default socket. Errors wrap ErrNoEngine,
-// ErrNotPermitted, ErrConfig or ErrReaperOn where applicable. The caller must close the Runtime.
+// ErrNotPermitted or ErrConfig where applicable. The caller must close the Runtime.
+//
+// Unless the process has already used testcontainers, New disables its reaper for the whole process.
 func New(ctx context.Context, cfg Config) (*Runtime, error) {
 	if err := applyDefaults(&cfg); err != nil {
 		return nil, err
 	}
-	if !testcontainers.ReadConfig().Config.RyukDisabled {
-		return nil, fmt.Errorf("cannot initialize the Docker runtime: %w (set TESTCONTAINERS_RYUK_DISABLED=true)", ErrReaperOn)
+	if err := configureTestcontainers(); err != nil {
+		return nil, fmt.Errorf("open docker runtime: %w", err)
 	}
 	selected, err := currentContext()
 	if err != nil {
@@ -189,7 +174,7 @@ func (r *Runtime) Engine() harness.Engine {
 }
 
 // Close closes the connections to the engine. It does not remove containers, which belong to a Site.
-func (r *Runtime) Close() error { return r.engine.Close() }
+func (r *Runtime) Close() error { return errors.Join(r.leases.release(), r.engine.Close()) }
 
 // Prepare finds, pulls or creates the image for the requested etcd, which is a directory of binaries, a released version, an image, or
 // empty for the default.

@@ -1,7 +1,6 @@
 package docker_test
 
 import (
-	"fmt"
 	"os"
 	"testing"
 
@@ -13,10 +12,6 @@ import (
 
 func TestMain(m *testing.M) {
 	linked.Main()
-	if err := docker.DisableReaper(); err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		os.Exit(1)
-	}
 	os.Exit(m.Run())
 }
 

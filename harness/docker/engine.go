@@ -113,9 +113,12 @@ func newConnectError(ctx context.Context, host string, cause error) error {
 // outlives the run.
 type restrictedClient struct{ *client.Client }
 
-// ImagePull always fails, because Prepare has already pulled the image with progress reporting and a stall timeout. It returns an error
-// that testcontainers does not retry.
-func (restrictedClient) ImagePull(_ context.Context, ref string, _ client.ImagePullOptions) (client.ImagePullResponse, error) {
+// ImagePull pulls only the reaper's image, because Prepare has already pulled etcd's with progress reporting and a stall timeout. For
+// any other image, it returns an error that testcontainers does not retry.
+func (c restrictedClient) ImagePull(ctx context.Context, ref string, options client.ImagePullOptions) (client.ImagePullResponse, error) {
+	if strings.Contains(ref, reaperImage) {
+		return c.Client.ImagePull(ctx, ref, options)
+	}
 	return nil, fmt.Errorf("image %s is missing from the container engine (either it was removed during the run, "+
 		"or the testcontainers setting hub.image.name.prefix changed its name): %w", ref, errdefs.ErrNotFound)
 }

@@ -37,9 +37,14 @@ func (r *Runtime) loadDir(ctx context.Context, dir, source string) (string, erro
 }
 
 // loadOnce imports the root file system that write produces, unless the engine already has an image with the same content. It returns the
-// image name, which is prefix followed by a digest of the content.
+// image name, which is prefix followed by a digest of the content. The image remains at least until the Runtime is closed.
+//
+// The digest includes the location of the leases, so that runs that cannot see each other's leases never share an image. The engine still
+// stores the same content only once.
 func (r *Runtime) loadOnce(ctx context.Context, prefix, source string, write func(io.Writer) error) (ref string, err error) {
+	hostname, _ := os.Hostname() // without it, the directory must do
 	digest := sha256.New()
+	digest.Write([]byte(hostname + ":" + r.cfg.CacheDir))
 	if err := write(digest); err != nil {
 		return "", err
 	}
@@ -49,6 +54,9 @@ func (r *Runtime) loadOnce(ctx context.Context, prefix, source string, write fun
 		return "", err
 	}
 	defer func() { err = errors.Join(err, unlock()) }()
+	if err := r.leases.acquire(r.leasePath(sum)); err != nil {
+		return "", err
+	}
 	ref = prefix + sum
 	if _, err := r.engine.ImageInspect(ctx, ref); !isNotFound(err) {
 		return ref, err
@@ -57,7 +65,13 @@ func (r *Runtime) loadOnce(ctx context.Context, prefix, source string, write fun
 		return fmt.Sprintf("loading %s into the container engine, %s elapsed", source, elapsed)
 	})
 	defer stop()
-	return ref, r.importImage(ctx, ref, sum, write)
+	if err := r.importImage(ctx, ref, sum, write); err != nil {
+		return ref, err
+	}
+	if err := r.pruneImages(ctx); err != nil { // the next import tries again
+		r.cfg.Log.Debug("some old images remain", "error", err)
+	}
+	return ref, nil
 }
 
 // importImage creates an image from a root file system. This is a single request that has not changed since API 1.21 and also works on

@@ -22,7 +22,7 @@ func openAuto(ctx context.Context, cfg Config) (Chosen, error) {
 	engine, err := openDocker(ctx, cfg)
 	switch {
 	case err == nil:
-	case ctx.Err() != nil || errors.Is(err, docker.ErrReaperOn) || errors.Is(err, docker.ErrConfig):
+	case ctx.Err() != nil || errors.Is(err, docker.ErrConfig):
 		return Chosen{}, err // a configuration problem is no reason to fall back
 	case localLack != nil:
 		return Chosen{}, noRuntimeError(harness.Unsupported(fallbackReason(err)), localLack)

@@ -24,6 +24,9 @@ func Try(file *os.File) error { return flock(file, unix.LOCK_EX|unix.LOCK_NB) }
 // Wait is like Try, but waits until the lock is free.
 func Wait(file *os.File) error { return flock(file, unix.LOCK_EX) }
 
+// Share is like Wait, but does not exclude other callers of Share.
+func Share(file *os.File) error { return flock(file, unix.LOCK_SH) }
+
 // Mark is like Wait, for a caller that also works without locks. Its file is safe in that case too, because StateOf returns Unknown.
 func Mark(file *os.File) { _ = Wait(file) }
 
