@@ -133,7 +133,7 @@ var _ = Describe("an example runbook with a slip", Label("cli", "etcd"), func() 
 		Entry("if it does not stop the survivor", full, verify.ConditionOldData,
 			"restore.sh", replace(`kill "$pid"`, ":"), dropLines("kill -0")),
 		Entry("if it does not rename the restored directory", full, verify.ConditionMemberDown,
-			"restore.sh", dropLines("mv -T")),
+			"restore.sh", dropLines(`mv "$data.part"`)),
 		Entry("if each member gets its own token", full, verify.ConditionSeparate,
 			"restore.sh", replace(`"$token"`, `"$token-$m"`)),
 		Entry("if it does not start the first member", full, verify.ConditionMemberDown,
@@ -195,6 +195,12 @@ var _ = Describe("an example runbook with a slip", Label("cli", "etcd"), func() 
 		Expect(o.hasOldID(ctx)).To(BeTrue())
 		p.expectExit(ctx, 1)
 		Expect(p.report().Verdict.Findings).To(ContainElement(HaveField("Kind", verify.StaleID)))
+		Expect(p.report().Verdict).To(beExplainedAs(verify.ConditionReusedID))
+	})
+
+	It("fails at the second restore because of the cluster ID, if its token is fixed", full, func(ctx SpecContext) {
+		p := newVariant("restore.sh", replace(`"$token"`, "fixed")).drill("--disaster", "second-restore")
+		p.expectExit(ctx, 1)
 		Expect(p.report().Verdict).To(beExplainedAs(verify.ConditionReusedID))
 	})
 

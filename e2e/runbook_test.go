@@ -46,6 +46,7 @@ var _ = Describe("the generated restore commands", Label("cli", "etcd"), func() 
 			return dataDirFlag.ReplaceAllString(string(must(os.ReadFile(filepath.Join(checked.out, "plan.txt")))), "--data-dir restored")
 		}),
 		Entry("runbook", Label("smoke", "command:runbook"), func(u user, _ *invocation) string {
+			skipUnlessLinux() // the script is for etcd's hosts, and uses flock
 			peer := "http://" + must(loopback.FreeAddress(context.Background()))
 			p := u.call("runbook", "backup.db", "--for", "plain", "--member", "a="+peer, "--data-dir", "restored/")
 			Expect(p.Wait(specTimeout)).To(gexec.Exit(0))

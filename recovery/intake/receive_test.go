@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -332,6 +333,9 @@ func TestConcurrentWriteIsDetected(t *testing.T) {
 }
 
 func TestCopyInProgressIsNotCorrupt(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("only Linux shows which files are open for writing")
+	}
 	good := recoverytest.ReadAll(t, recoverytest.KubernetesSnapshot)
 	for name, c := range map[string]struct {
 		copied []byte

@@ -21,7 +21,7 @@ func Digests(argv []string) (digests []report.ScriptFile) {
 	for i := 0; i < len(files) && i < maxScripts; i++ { // the loop adds files
 		digests = append(digests, report.ScriptFile{Path: files[i], SHA256: digestOf(files[i])})
 		for _, path := range scanFile(files[i], ownMembers{}).scripts {
-			if !slices.Contains(files, path) {
+			if !slices.ContainsFunc(files, func(file string) bool { return resolveLinks(file) == resolveLinks(path) }) {
 				files = append(files, path)
 			}
 		}

@@ -11,7 +11,11 @@ import (
 )
 
 func TestDigestsCoverTheScriptsButNoSecrets(t *testing.T) {
-	t.Chdir(t.TempDir())
+	link := filepath.Join(t.TempDir(), "link") // like $TMPDIR on macOS
+	if err := os.Symlink(t.TempDir(), link); err != nil {
+		t.Fatal(err)
+	}
+	t.Chdir(link)
 	files := map[string]string{
 		"restore.sh": "#!/bin/sh\n. \"$(dirname \"$0\")/lib.sh\"\ncat password\n",
 		"lib.sh":     "stop() { :; }\n",

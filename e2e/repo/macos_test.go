@@ -1,0 +1,48 @@
+package repo_test
+
+import (
+	"go/build"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// Without linked.Main, a copy of a test binary that is started as etcd or a tool runs the tests, which start further copies.
+func TestCopiesOfATestBinaryRunNoTests(t *testing.T) {
+	for _, p := range list(t) {
+		for _, system := range []string{"linux", "darwin"} {
+			target := build.Default
+			target.GOOS = system
+			found, _ := target.ImportDir("./"+p.name(), 0) // a package may have no files for this system
+			var tests strings.Builder
+			for _, name := range slices.Concat(found.TestGoFiles, found.XTestGoFiles) {
+				tests.WriteString(readText(t, filepath.Join(p.name(), name)))
+			}
+			imports := slices.Concat(found.TestImports, found.XTestImports)
+			startsCopies := slices.Contains(imports, module+"/harness/linked")
+			handlesCopies := strings.Contains(tests.String(), "linked.Main()") || slices.Contains(imports, module+"/drill/drilltest")
+			if startsCopies && !handlesCopies {
+				t.Errorf("on %s, the tests of %s use the embedded etcd, but do not call linked.Main", system, p.name())
+			}
+		}
+	}
+}
+
+// macOS has BSD's tools, bash 3.2 and make 3.81.
+func TestScriptsForLaptopsArePortable(t *testing.T) {
+	gnuOnly := regexp.MustCompile(`(?m)^[^#\n]*(\b((mv|cp|ln) -\w*T|sed -i |stat -c|date -d|grep -\w*P|head -[cn] -|flock |setsid |` +
+		`mapfile |readarray |(declare|local) -[Agn]|wait -n)|&>>|\|&|\$\{\w+(,,|\^\^|@Q)|\.SHELLFLAGS|\.ONESHELL).*`)
+	for _, pattern := range []string{"Makefile", ".ci/suites", ".ci/summary", "docs/tutorial.md", "docs/examples/*/*.sh"} {
+		paths, _ := filepath.Glob(pattern) // the patterns are valid
+		if len(paths) == 0 {
+			t.Errorf("no file matches %s", pattern)
+		}
+		for _, path := range paths {
+			for _, line := range gnuOnly.FindAllString(readText(t, path), -1) {
+				t.Errorf("%s has a line that does not work on macOS: %s", path, line)
+			}
+		}
+	}
+}
