@@ -10,8 +10,10 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/etcd-drill/etcd-drill/internal/etcdfile/wal"
@@ -55,6 +57,12 @@ func Locate(dir string) (_ Layout, ok bool) {
 		}
 	}
 	return Layout{}, false
+}
+
+// Around returns the layout of the data directory that a database is in. ok is false if its path shows that it is in none.
+func Around(database string) (_ Layout, ok bool) {
+	memberDir, ok := strings.CutSuffix(filepath.ToSlash(database), "/snap/db")
+	return Layout{SnapDir: filepath.Dir(database), WALDir: filepath.Join(memberDir, "wal")}, ok
 }
 
 // DB returns the path of the database.
@@ -169,6 +177,21 @@ func (f *Files) LoggedVersion() string {
 		return ""
 	}
 	return f.WAL.Version
+}
+
+// startSnapshot returns the Raft snapshot from which etcd 3.5 would start: the newest valid file that the WAL, if there is one, records. It
+// returns zero values if there is none.
+func (f *Files) startSnapshot() (wal.Position, []byte) {
+	candidates := slices.SortedFunc(maps.Keys(f.snapshots), func(a, b wal.Position) int { return cmp.Compare(a.Index, b.Index) })
+	if f.WAL != nil {
+		candidates = f.WAL.Startup.Snapshots
+	}
+	for _, p := range slices.Backward(candidates) {
+		if data := f.snapshotData(p); len(data) > 0 {
+			return p, data
+		}
+	}
+	return wal.Position{}, nil
 }
 
 // snapshotData returns the raftpb.Snapshot in a snapshot file, or nil if the file is missing or corrupt.

@@ -3,7 +3,6 @@ package memberfiles
 import (
 	"errors"
 	"fmt"
-	"slices"
 
 	"golang.org/x/mod/semver"
 
@@ -37,16 +36,13 @@ func (f *Files) WouldStart() (answer Answer, reason string) {
 		return Unknown, ""
 	}
 	// etcd 3.7 starts from the last snapshot in the WAL. 3.5 and earlier start from the last one that also has a valid file.
-	var inWAL, withFile wal.Position
-	for _, p := range slices.Backward(f.WAL.Startup.Snapshots) {
-		if inWAL.Index == 0 {
+	var inWAL wal.Position
+	for _, p := range f.WAL.Startup.Snapshots {
+		if p.Index > 0 {
 			inWAL = p
 		}
-		if len(f.snapshotData(p)) > 0 {
-			withFile = p
-			break
-		}
 	}
+	withFile, _ := f.startSnapshot()
 	newAnswer, newReason := f.wouldStartFrom(inWAL.Index)
 	answer, reason = f.wouldStartFrom(withFile.Index)
 	version := f.Version()

@@ -22,15 +22,12 @@ func (f *Files) V2Keys() int64 {
 		}
 	}
 	keys := map[string]bool{}
-	addSnapshotKeys(keys, f.snapshotData(newest))
-	if f.WAL != nil {
-		_ = f.WAL.Read(0, f.WAL.Last().Index, func(e wal.Entry) error { // after an error, the count so far is the best estimate
-			if e.Kind() == wal.V2Request {
-				applyV2(keys, e.V2())
-			}
-			return nil
-		})
+	data := f.snapshotData(newest)
+	if len(data) == 0 {
+		newest = wal.Position{}
 	}
+	addSnapshotKeys(keys, data)
+	f.eachV2Request(newest.Index, func(r wal.V2) { applyV2(keys, r) }) // earlier requests would bring expired keys back
 	return int64(len(keys))
 }
 
@@ -41,13 +38,17 @@ type v2Node struct {
 	Children map[string]v2Node // nil for a key
 }
 
+// v2StoreIn returns the root of the v2 store in a raftpb.Snapshot, or the zero value if that is invalid.
+func v2StoreIn(snapshot []byte) v2Node {
+	var stored struct{ Root v2Node }
+	if json.Unmarshal(protofield.First(snapshot, 1).Bytes, &stored) != nil { // raftpb.Snapshot.data
+		return v2Node{}
+	}
+	return stored.Root
+}
+
 // addSnapshotKeys adds the keys in a raftpb.Snapshot to keys. An invalid one is ignored.
 func addSnapshotKeys(keys map[string]bool, snapshot []byte) {
-	store := protofield.First(snapshot, 1).Bytes // raftpb.Snapshot.data
-	var stored struct{ Root v2Node }
-	if json.Unmarshal(store, &stored) != nil {
-		return
-	}
 	var add func(v2Node)
 	add = func(node v2Node) {
 		if node.Children == nil && strings.HasPrefix(node.Path, v2Root) {
@@ -57,7 +58,7 @@ func addSnapshotKeys(keys map[string]bool, snapshot []byte) {
 			add(child)
 		}
 	}
-	add(stored.Root)
+	add(v2StoreIn(snapshot))
 }
 
 // applyV2 applies a request to keys.

@@ -1,12 +1,10 @@
 package memberfiles
 
 import (
-	"encoding/json"
 	"maps"
 	"slices"
 
 	"github.com/etcd-drill/etcd-drill/internal/etcdfile/wal"
-	"github.com/etcd-drill/etcd-drill/internal/sys/protofield"
 )
 
 // SnapshotMembers is the membership in a Raft snapshot's v2 store. IDs are hexadecimal.
@@ -23,11 +21,7 @@ func (f *Files) SnapshotMembers() (SnapshotMembers, bool) {
 		return slices.Compare([]uint64{b.Index, b.Term}, []uint64{a.Index, a.Term})
 	}
 	for _, p := range slices.SortedFunc(maps.Keys(f.snapshots), newestFirst) {
-		var stored struct{ Root v2Node }
-		if json.Unmarshal(protofield.First(f.snapshotData(p), 1).Bytes, &stored) != nil {
-			continue
-		}
-		cluster := stored.Root.Children["0"].Children // StoreClusterPrefix in etcd's server
+		cluster := v2StoreIn(f.snapshotData(p)).Children[v2ClusterDir].Children
 		found := SnapshotMembers{Index: p.Index, Attributes: map[string][]string{}}
 		found.Removed = slices.Sorted(maps.Keys(cluster["removed_members"].Children))
 		for id, member := range cluster["members"].Children {

@@ -3,8 +3,6 @@ package worker
 import (
 	"cmp"
 	"fmt"
-	"path/filepath"
-	"strings"
 
 	"github.com/dustin/go-humanize/english"
 
@@ -16,11 +14,11 @@ import (
 // readMemberFiles audits a database without a checksum, and inspects the other files if the database is in a data directory. An unreadable
 // WAL is only a warning, because a restore does not need the WAL.
 func readMemberFiles(task CheckTask, source *recovery.Source) error {
-	memberDir, inDataDir := strings.CutSuffix(filepath.ToSlash(source.Path), "/snap/db")
+	layout, inDataDir := memberfiles.Around(source.Path)
 	if !inDataDir {
 		return audit(task, &memberfiles.Files{}, source)
 	}
-	files, err := memberfiles.Read(memberfiles.Layout{SnapDir: filepath.Dir(source.Path), WALDir: filepath.Join(memberDir, "wal")}, nil)
+	files, err := memberfiles.Read(layout, nil)
 	if err != nil {
 		source.Warnings = append(source.Warnings, fmt.Sprintf("the WAL cannot be read (%s), so the writes stored only in the WAL were not "+
 			"counted. If the member crashed, a restore would lose them", shell.Escape(err.Error())))
