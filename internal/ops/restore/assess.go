@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/etcd-drill/etcd-drill/internal/collect/probe"
+	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/internal/ops/datadir"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 	"github.com/etcd-drill/etcd-drill/recovery"
@@ -25,6 +26,8 @@ type situation struct {
 	createsPlan bool
 
 	local localData
+	// leftoverMembers are the backup's members that the local Raft state does not know. It is empty if the user has specified the members.
+	leftoverMembers []ledger.MemberSeat
 	// used records the plans that have been applied to the data directory, and usedBefore is the result of reading it.
 	used       usedPlans
 	usedBefore map[string]Plan
@@ -68,7 +71,7 @@ func (s situation) highestRevision() (highest int64, where string) {
 func (s situation) refusal() error {
 	checks := []func() error{
 		s.checkUndone, s.checkSuperseded, s.checkRejoin, s.checkReuse,
-		s.checkQuorum, s.checkOutsiders, s.checkUnidentified, s.checkRevision, s.checkWAL,
+		s.checkQuorum, s.checkLeftoverMembers, s.checkOutsiders, s.checkUnidentified, s.checkRevision, s.checkWAL,
 	}
 	for _, check := range checks {
 		if err := check(); err != nil {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/internal/collect/probe"
+	"github.com/etcd-drill/etcd-drill/internal/etcdfile/memberfiles"
 	"github.com/etcd-drill/etcd-drill/internal/ops/datadir"
 	"github.com/etcd-drill/etcd-drill/internal/ops/node"
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
@@ -46,7 +47,15 @@ func (op *operation) prepare(ctx context.Context, b backup) (s situation, notice
 	if err != nil {
 		return s, nil, err
 	}
-	leftovers := leftoverNotices(op.Local, b)
+	files, err := memberfiles.Read(memberfiles.At(op.Local.DataDir, op.Local.WALDir), nil)
+	if err != nil {
+		files = &memberfiles.Files{} // a restore does not need them
+	}
+	defer files.Close()
+	if len(op.Members) == 0 {
+		s.leftoverMembers = files.LeftoverMembers(b.source)
+	}
+	leftovers := leftoverNotices(op.Local, files, b)
 	if err := checkNotEmpty(b.source, op.Force); err != nil {
 		op.warnings(leftovers)
 		return s, nil, err

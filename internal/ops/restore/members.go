@@ -13,7 +13,6 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
-	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
@@ -62,13 +61,10 @@ func checkNames(source recovery.Source) error {
 	if !strings.HasPrefix(source.ClusterVersion, "3.5.") {
 		return nil
 	}
-	var nameless, flags []string
+	var nameless []string
 	for _, m := range source.Members {
 		if m.Name == "" {
 			nameless = append(nameless, strings.Join(m.PeerURLs, ","))
-		}
-		for _, url := range m.PeerURLs {
-			flags = append(flags, "--member", cmp.Or(m.Name, "NAME")+"="+url)
 		}
 	}
 	if len(nameless) == 0 {
@@ -76,7 +72,7 @@ func checkNames(source recovery.Source) error {
 	}
 	return fmt.Errorf("%w: the backup has no name for the %s at %s, because etcd 3.5 may not store it. Specify every member with its etcd's "+
 		"--name in place of NAME, and omit any that has never run: `%s`",
-		ErrNoMembers, english.PluralWord(len(nameless), "member", ""), english.WordSeries(nameless, "and"), shell.Join(flags...))
+		ErrNoMembers, english.PluralWord(len(nameless), "member", ""), english.WordSeries(nameless, "and"), memberFlags(source.Members))
 }
 
 // membersOf returns the members that a backup lists, and notices about the differences that a restore makes.
