@@ -172,6 +172,13 @@ func (c cluster) describeStopped() string {
 // bringBack advises on members that do not respond, and that may still have their data.
 func (c cluster) bringBack() (string, []Step) {
 	missing := c.members.in(Down, Silent, Stopped, Hung)
+	duplicates := missing.where(c.isProvenDuplicate)
+	if len(duplicates) > 0 && len(duplicates)+len(c.members.in(Serving)) == len(c.members) {
+		return c.describeDuplicates(duplicates)
+	}
+	if distinct := missing.where(func(m Member) bool { return m.duplicateOf == 0 }); len(distinct) > 0 {
+		missing = distinct
+	}
 	local := c.members.local()
 	summary := c.describeMissing(missing)
 	var restart []Step

@@ -85,6 +85,8 @@ type Member struct {
 	needsLogin   bool           // it has denied an anonymous request
 	ownSize      int            // the number of members of its own cluster, if it is Separate
 	response     probe.Response // from its client URL; the zero value if it has not identified itself there
+
+	duplicateOf identity.MemberID // the member that has the same peer URL, and for which the responses there count; or 0
 }
 
 // State is what was observed about one member. It says whether the member can take part in the cluster, but not what its files still

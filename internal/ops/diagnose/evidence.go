@@ -39,6 +39,8 @@ func (c cluster) restartSteps() []Step {
 	case local.is(Hung) && h.Data.Holder.isForeign():
 		return []Step{{Text: fmt.Sprintf("etcd cannot start while %s has locked its database, so a restart will not help. Unless that "+
 			"process is the member itself, stop it.", h.Data.Holder)}, c.again()}
+	case local.is(Stopped) && len(h.startObstacles()) > 0:
+		return c.startOldBuild(blamesData)
 	case local.is(Stopped) && c.hasFailedAgain():
 		start := c.start("start", "Once the cause is fixed, start it.")
 		start.Alternative = true

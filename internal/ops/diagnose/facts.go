@@ -5,6 +5,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/internal/collect/probe"
+	"github.com/etcd-drill/etcd-drill/internal/etcdfile/memberfiles"
 	"github.com/etcd-drill/etcd-drill/internal/ops/datadir"
 	"github.com/etcd-drill/etcd-drill/internal/ops/node"
 	"github.com/etcd-drill/etcd-drill/internal/sys/metrics"
@@ -117,6 +118,8 @@ type Data struct {
 	// Alarms holds the types of the alarms that are active in the files, and Version is their cluster version, which may be empty.
 	Alarms  []string
 	Version string
+	// Obstacles are the defects in the files that harm etcd 3.6 and later.
+	Obstacles []memberfiles.Obstacle
 	// IsPristine is set if the files are as a restore has left them, because they have never received an entry from a leader.
 	IsPristine bool
 	// Misplaced lists the files in the data directory that etcd does not use.

@@ -205,6 +205,7 @@ func (d Data) verify(ctx context.Context, layout datadir.Layout, worker offline.
 	if files.Database.IsIntact() {
 		versions = []string{files.Database.StorageVersion}
 		d.Suspicion = files.Database.Suspicion
+		d.Obstacles, _ = files.UpgradeObstacles(files.Database.Source)
 	}
 	return d, append([]string{files.Version()}, versions...)
 }

@@ -157,7 +157,7 @@ func (c cluster) findHost() int {
 		func(m Member) bool { return mayUseName && m.Name == h.Name && !m.running },
 		func(Member) bool { return c.view.partial && len(h.Configured) == 0 },
 	} {
-		if i := slices.IndexFunc(c.members, func(m Member) bool { return matches(m) && !isElsewhere(m) }); i >= 0 {
+		if i := slices.IndexFunc(c.members, func(m Member) bool { return matches(m) && !isElsewhere(m) && m.duplicateOf == 0 }); i >= 0 {
 			return i
 		}
 	}

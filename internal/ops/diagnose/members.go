@@ -78,7 +78,7 @@ func (f Facts) cluster() cluster {
 	c.compareData()
 	for i, m := range c.members {
 		isAbsent := !m.running && m.is(Down, Silent, NotStarted, Stopped, Hung, Ahead, Unchecked)
-		if isAbsent && c.isDeclaredLost(m) && !c.canStillJoin(m) {
+		if isAbsent && c.isDeclaredLost(m) && !c.canStillJoin(m) && !c.isProvenDuplicate(m) {
 			c.members[i].State = Lost
 		}
 	}
@@ -110,6 +110,17 @@ func (c *cluster) observe(entry probe.Listed) Member {
 	m := Member{Name: cmp.Or(entry.Name, id.String()), ID: id, PeerURLs: entry.PeerURLs, Learner: entry.Learner}
 	m.nameless = entry.Name == ""
 	m.unstarted = m.nameless || c.view.running && len(entry.ClientURLs) == 0
+	if owner := c.ownerOfAddress(entry); owner != id {
+		m.State = Silent
+		m.Detail = fmt.Sprintf("member %s has the same peer URL", owner)
+		m.duplicateOf = owner
+		return m
+	}
+	return c.withResponses(m, entry)
+}
+
+// withResponses returns the member with the state that follows from the responses at its addresses.
+func (c *cluster) withResponses(m Member, entry probe.Listed) Member {
 	peer := c.responseAt(entry.PeerURLs)
 	client := c.clientResponse(entry, peer)
 	m.ClientURL = client.ClientURL
@@ -144,7 +155,7 @@ func (c *cluster) observe(entry probe.Listed) Member {
 		m.Detail = "at its peer URL: " + reason(peer.Err)
 	case client.Quorum || entry.Learner && client.Status.Leader != 0:
 		m.State = Serving
-		m.Leader = client.Err == nil && client.Status.Leader == id
+		m.Leader = client.Err == nil && client.Status.Leader == m.ID
 	case isRejection(client.Err):
 		m.State = Unreachable
 		m.Detail = reason(client.Err)
@@ -265,7 +276,8 @@ func hasExpired(err error) bool {
 
 // isLinked reports whether a member with quorum is connected to m.
 func (c cluster) isLinked(m Member) bool {
-	return !m.is(Down, NotStarted) && c.members.voters().in(Serving).has(func(other Member) bool { return other.response.Links[m.ID] })
+	mayRun := !m.is(Down, NotStarted) && m.duplicateOf == 0
+	return mayRun && c.members.voters().in(Serving).has(func(other Member) bool { return other.response.Links[m.ID] })
 }
 
 // compareData marks the members whose data differs from that of a majority of all voters. A CORRUPT alarm does not show whose data is

@@ -32,7 +32,7 @@ func (c cluster) notes(condition Condition) (notes []string) {
 	add := func(format string, args ...any) { notes = append(notes, fmt.Sprintf(format, args...)) }
 	local := c.members.local()
 	if c.Host != nil {
-		notes = slices.Concat(c.stopNotes(), c.hostNotes(), c.useNotes(condition), c.misplacedNotes(condition))
+		notes = slices.Concat(c.stopNotes(), c.hostNotes(), c.Host.upgradeNotes(), c.useNotes(condition), c.misplacedNotes(condition))
 	}
 	if condition == Healthy && c.view.revision == 1 {
 		add("The cluster has never accepted a write. If it should have data, it has started on an empty data directory.")
@@ -64,7 +64,7 @@ func (c cluster) notes(condition Condition) (notes []string) {
 			add("%s is at a higher revision than the cluster, so it may have the data that you want to keep.", m.Name)
 		}
 	}
-	return append(notes, c.performanceNotes()...)
+	return slices.Concat(notes, c.duplicateNotes(), c.performanceNotes())
 }
 
 // hostNotes returns the evidence on this host.
