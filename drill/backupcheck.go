@@ -71,9 +71,11 @@ func (c *backupCheck) obtainCluster(ctx context.Context) error {
 	if c.drill.spec.UserBackup.Restored != nil {
 		return c.inspectRestored(ctx)
 	}
+	hasChosenEtcd := c.drill.spec.Etcd != "" || c.drill.spec.RestoreEtcd != "" // the restore sets both
 	if err := c.restore(ctx, c.startExtraction); err != nil {
 		return err
 	}
+	c.warnAboutUpgrade(hasChosenEtcd) // only now, so that it does not count toward the recovery time
 	if c.recovery.Plan.BumpRevision == 0 {
 		return nil
 	}
