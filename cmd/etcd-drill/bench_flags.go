@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"math"
@@ -21,7 +22,7 @@ import (
 )
 
 // validate checks the command line, fills in the plan, and checks the output locations.
-func (c *benchCommand) validate(flags *pflag.FlagSet, args []string) (err error) {
+func (c *benchCommand) validate(ctx context.Context, flags *pflag.FlagSet, args []string) (err error) {
 	if len(c.etcds) == 0 || len(c.sizes) == 0 {
 		return usage(errors.New("--etcd and --sizes require a value. Check the command for an unset variable"))
 	}
@@ -33,7 +34,7 @@ func (c *benchCommand) validate(flags *pflag.FlagSet, args []string) (err error)
 	if c.count < 1 {
 		return usage(fmt.Errorf("invalid --count %d: must be at least 1", c.count))
 	}
-	c.plan = benchmark.Plan{Count: c.count, Dir: c.dir}
+	c.plan = benchmark.Plan{Count: c.count, Dir: c.dir, EtcdFlags: strings.Fields(c.etcdFlags)}
 	for _, n := range c.members {
 		if n < 1 || n > harness.MaxMembers {
 			return usage(fmt.Errorf("invalid --members %d: must be between 1 and %d", n, harness.MaxMembers))
@@ -52,6 +53,11 @@ func (c *benchCommand) validate(flags *pflag.FlagSet, args []string) (err error)
 	}
 	if c.plan.Builds, err = parseBuilds(c.etcds); err != nil {
 		return usage(fmt.Errorf("--etcd: %w", err))
+	}
+	for _, build := range c.plan.Builds {
+		if err := c.checkRestoreEtcdFlags(ctx, build.Etcd, c.etcdFlags); err != nil {
+			return err
+		}
 	}
 	if err := c.planLimits(flags); err != nil {
 		return err

@@ -1,9 +1,7 @@
 package main
 
 import (
-	"cmp"
 	"context"
-	"fmt"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -20,21 +18,9 @@ import (
 )
 
 // checkEtcdFlags returns a usage error for an --etcd-flag with which the members could not start.
-//
-// Only the embedded etcd and local builds can be asked in advance. A different build can have other flags and accept other words, so its
-// flags are rejected only for a malformed number, duration or Boolean.
 func (r *rehearseCommand) checkEtcdFlags(ctx context.Context) error {
-	isEmbedded := r.programOf(r.spec.Etcd) == linked.Etcd().Program
-	for setting := range strings.FieldsSeq(r.spec.EtcdFlags) {
-		rejection := r.builds.rejection(ctx, linked.Etcd().Program, setting)
-		isMalformed := strings.HasSuffix(rejection, ": parse error") // see errParse in package flag
-		if rejection != "" && isEmbedded || isMalformed {
-			reason := cmp.Or(scenario.ExplainEtcdFlag(setting), fmt.Errorf("etcd reports: %s", rejection))
-			return usage(fmt.Errorf("invalid --etcd-flag %s: %w", setting, reason))
-		}
-	}
-	if err := spec.CheckRaftTiming(r.spec); err != nil {
-		return usage(fmt.Errorf("invalid --etcd-flag: %w", err))
+	if err := r.builds.checkFlags(ctx, r.spec, r.programOf(r.spec.Etcd) == linked.Etcd().Program); err != nil {
+		return err
 	}
 	return r.checkBuilds(ctx, drill.Spec{Etcd: r.spec.Etcd, EtcdFlags: r.spec.EtcdFlags}) // the mode decides whether other builds run
 }
@@ -105,9 +91,9 @@ func (r *rehearseCommand) askBuilds(ctx context.Context, s drill.Spec, steps []s
 }
 
 // programOf returns the path of a build's etcd binary, or "" if the build is neither embedded nor local.
-func (r *rehearseCommand) programOf(etcd string) string {
+func (h *hostFlags) programOf(etcd string) string {
 	switch {
-	case linked.Etcd().Is(etcd) || etcd == "" && r.runtime != string(host.Kube):
+	case linked.Etcd().Is(etcd) || etcd == "" && h.runtime != string(host.Kube):
 		return linked.Etcd().Program
 	case release.IsProgram(etcd):
 		return etcd

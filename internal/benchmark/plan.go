@@ -29,6 +29,8 @@ type Plan struct {
 	// Members lists the cluster sizes. For the user's backup, 0 means the size of the original cluster.
 	Members []int
 	Builds  []report.BenchBuild
+	// EtcdFlags are additional flags for every member, each as NAME=VALUE.
+	EtcdFlags []string
 	// Count is the number of samples per configuration. If it is 0, the builds are measured until the samples decide Limits.Slowdown.
 	Count  int
 	Limits report.BenchLimits
@@ -141,6 +143,7 @@ func sampleLine(name string, rto report.RTO) string {
 func (p Plan) spec(c report.BenchConfiguration, generated string) (drill.Spec, error) {
 	etcd := p.Builds[c.Build].Etcd
 	spec := drill.Spec{Members: cmp.Or(c.Members, drill.DefaultSpec().Members), Etcd: etcd, RestoreEtcd: etcd}
+	spec.EtcdFlags = strings.Join(p.EtcdFlags, " ")
 	if len(p.Backups) == 0 {
 		spec.UserBackup = &drill.UserBackup{File: generated, AnyVersion: true}
 		return spec, nil

@@ -35,6 +35,7 @@ func newRun(plan Plan) *run {
 		SchemaVersion: report.SchemaVersion,
 		Execution:     artifacts.NewExecution(time.Now()),
 		Builds:        slices.Clone(plan.Builds),
+		EtcdFlags:     plan.EtcdFlags,
 		Limits:        plan.Limits,
 		Looks:         len(plan.looks()),
 	}

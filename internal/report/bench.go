@@ -24,6 +24,8 @@ type Benchmark struct {
 	// Builds lists the etcd builds. The others are compared with the first.
 	Builds []BenchBuild `json:"builds"`
 	Limits BenchLimits  `json:"limits"`
+	// EtcdFlags has the values of --etcd-flag.
+	EtcdFlags []string `json:"etcdFlags,omitempty"`
 	// Looks is the number of times that the run planned to test whether the samples decide the slowdown limit.
 	Looks          int                  `json:"looks"`
 	Configurations []BenchConfiguration `json:"configurations"`

@@ -72,6 +72,7 @@ func (b Benchmark) environment() []fact {
 	}
 	facts := []fact{
 		{Label: "etcd", Value: strings.Join(builds, ", ")},
+		{Label: "etcd flags", Value: strings.Join(b.EtcdFlags, " ")},
 		{Label: "Runtime", Value: cmp.Or(m.Engine, m.Runtime) + ", --dir " + m.Dir},
 		{Label: "Machine", Value: fmt.Sprintf("%s, %s (%s), %s of memory",
 			m.OS+"/"+m.Arch, pluralize(int64(m.CPUs), "CPU"), m.CPU, formatRoughSize(m.MemoryBytes))},

@@ -58,6 +58,9 @@ var (
 	// write outside its run directory, reach another cluster or misread the log.
 	reservedFlag = regexp.MustCompile(`^(name|data-dir|wal-dir|config-file|force-new-cluster|initial-(cluster|advertise).*|` +
 		`(listen|advertise|discovery|log).*|(peer-)?(cert-file|key-file|trusted-ca-file|client-cert-auth|auto-tls))=`)
+	// exposingFlag matches the other flags that send data elsewhere, serve it through a further API, or change who may connect.
+	exposingFlag = regexp.MustCompile(`^(experimental-)?([a-z-]*(tracing|-file|skip-client-san|cert-allowed)[a-z-]*|` +
+		`enable-(pprof|v2|v2v3|grpc-gateway)|debug|proxy|cors|host-whitelist|socket-reuse-port|auth-token|cipher-suites)=`)
 )
 
 // CheckEtcdFlag validates one element of Spec.EtcdFlags.
@@ -72,12 +75,27 @@ func CheckEtcdFlag(setting string) error {
 	return nil
 }
 
+// CheckEtcdFlagsForBackup returns an error if one of Spec.EtcdFlags could expose the data of a restored backup.
+func CheckEtcdFlagsForBackup(s Spec) error {
+	for setting := range strings.FieldsSeq(s.EtcdFlags) {
+		name, value, _ := strings.Cut(setting, "=")
+		isTurnedOff := strings.Contains(name, "enable-") && value == "false"
+		if exposingFlag.MatchString(setting) && !isTurnedOff {
+			return fmt.Errorf("etcd's --%s cannot be used with a backup, because it could expose the restored data. Remove the flag", name)
+		}
+	}
+	return nil
+}
+
 // checkEtcdFlags validates Spec.EtcdFlags.
 func (s Spec) checkEtcdFlags() error {
 	for setting := range strings.FieldsSeq(s.EtcdFlags) {
 		if err := CheckEtcdFlag(setting); err != nil {
 			return err
 		}
+	}
+	if s.UserBackup != nil {
+		return CheckEtcdFlagsForBackup(s)
 	}
 	return nil
 }

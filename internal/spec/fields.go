@@ -50,7 +50,7 @@ func fields() []field {
 		{"yyyy y.. yy yyw yyyy", "TLS", "tls", ""},
 		{"yyyy y.. yy www yyyy", "Auth", "auth", ""},
 		{"yyyy ..y yy y.w yyyy", "SeparateWAL", "separate-wal", ""},
-		{"yy.y ... yy ... yyyy", "EtcdFlags", "etcd-flag", ""},
+		{"yy.y ... yy y.. yyyy", "EtcdFlags", "etcd-flag", ""},
 		{"yy.y ... yy ... yyyy", "Profile", "profile", ""},
 		{"y... ... .. ... y...", "History", "history", ""},
 		{"yyww yyy yw www yywy", "Keys", "keys", needsWorkload},
