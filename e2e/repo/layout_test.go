@@ -66,6 +66,8 @@ func testExceptions() map[string][]string {
 		"scenarios":       {"docs/examples/myapp"},
 		"e2e":             {"scenarios/builtin"},
 		"internal/load":   {"internal/collect"}, // reads back what the workload wrote
+
+		"internal/etcdfile/memberfiles": {"harness/release"}, // reads the files that old releases write
 	}
 }
 
