@@ -28,6 +28,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/harness/host"
 	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/report/schematest"
 )
 
 // envMark is inherited by all descendants of a command, which lets the tests find leaked processes.
@@ -135,10 +136,12 @@ func digest(path string) string {
 	return fmt.Sprintf("%x", sha256.Sum256(must(os.ReadFile(path))))
 }
 
-// report returns the run's stored report.
+// report returns the run's stored report, which must match the published schema.
 func (p *invocation) report() report.Report {
 	GinkgoHelper()
-	return must(report.Read(bytes.NewReader(must(os.ReadFile(filepath.Join(p.out, "report.json"))))))
+	stored := must(os.ReadFile(filepath.Join(p.out, "report.json")))
+	Expect(must(schematest.Load("../docs/report.schema.json")).Validate(stored)).To(Succeed())
+	return must(report.Read(bytes.NewReader(stored)))
 }
 
 // expectNoCopies checks that the directory contains only text files, and thus no database, and that only the owner can access them.

@@ -76,6 +76,7 @@ func forTests() []string {
 	return []string{
 		"harness/runtimetest", "drill/matchers", "drill/drilltest", "recovery/spoil", "internal/load/loadtest",
 		"recovery/internal/recoverytest", "recovery/internal/offlinetest", "internal/sys/etcdtest", "internal/sys/specpreview",
+		"internal/report/schematest",
 	}
 }
 

@@ -3,12 +3,9 @@ package report
 import (
 	"os"
 	"path/filepath"
-	"reflect"
 	"regexp"
 	"strings"
 	"testing"
-
-	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
 // verifyConstants returns the first submatch of every match of the pattern in the source of package verify.
@@ -45,27 +42,15 @@ func TestReferenceIsComplete(t *testing.T) {
 		t.Fatal(err)
 	}
 	for heading, names := range map[string][]string{
-		"Checks":                verifyConstants(t, checkNamePattern),
-		"Findings":              verifyConstants(t, findingKindPattern),
-		"The history page":      jsonNames[RunSummary](),
-		"Fields of report.json": append(jsonNames[Report](), jsonNames[verify.Verdict]()...),
+		"Checks":   verifyConstants(t, checkNamePattern),
+		"Findings": verifyConstants(t, findingKindPattern),
 	} {
 		_, section, _ := strings.Cut(string(reference), "\n## "+heading+"\n")
 		section, _, _ = strings.Cut(section, "\n## ")
 		for _, name := range names {
-			if !regexp.MustCompile("(?m)^\\|[^|]*`" + name + "(\\[])?`").MatchString(section) {
+			if !regexp.MustCompile("(?m)^\\|[^|]*`" + name + "`").MatchString(section) {
 				t.Errorf("docs/report.md has no row for %q under %q", name, heading)
 			}
 		}
 	}
-}
-
-// jsonNames returns the JSON names of a struct's fields.
-func jsonNames[T any]() (names []string) {
-	for _, field := range reflect.VisibleFields(reflect.TypeFor[T]()) {
-		if name, _, _ := strings.Cut(field.Tag.Get("json"), ","); name != "" {
-			names = append(names, name)
-		}
-	}
-	return names
 }
