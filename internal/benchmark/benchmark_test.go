@@ -298,7 +298,7 @@ func TestSummaries(t *testing.T) {
 	golden(t, "testdata/summaries.txt", got.String())
 }
 
-func TestChartInTheREADME(t *testing.T) {
+func TestChartOfTwoBuilds(t *testing.T) {
 	b := replayRecorded(t, comparing(30, "base", "slow"))
 	b.Machine.CPU = "AMD EPYC"
 	var svg bytes.Buffer
@@ -309,7 +309,7 @@ func TestChartInTheREADME(t *testing.T) {
 		t.Error("the image has CSS variables, which most image viewers draw in black")
 	}
 	notRecorded := regexp.MustCompile(`<text [^>]*>(etcd|Runtime): .*\n|, \S+ of memory`)
-	golden(t, "../../docs/bench.svg", notRecorded.ReplaceAllString(svg.String(), ""))
+	golden(t, "testdata/two-builds.svg", notRecorded.ReplaceAllString(svg.String(), ""))
 }
 
 // golden compares got with a file, which -update rewrites first.
