@@ -133,14 +133,14 @@ func (a *applicationRehearsal) recoverAndVerify(ctx context.Context) (_ report.L
 		}
 		return a.clients.verifyHealed(ctx, &a.runState, rec.Healed())
 	}
-	if err := a.stopForRestore(ctx); err != nil {
+	if !rec.Outage.LostQuorum() {
+		const remedy = "Use --lose all or --recovery restart"
+		return report.LeasedKeys{}, fmt.Errorf("the cluster did not lose quorum (%s). %s", rec.Outage.Proof.Reason, remedy)
+	}
+	if err := a.replaceCluster(ctx, rec.Outage, a.drill.spec.Route, a.planFromSpec); err != nil {
 		return report.LeasedKeys{}, err
 	}
-	startedAt := time.Now()
-	if err := a.restoreStopped(ctx); err != nil {
-		return report.LeasedKeys{}, err
-	}
-	return a.clients.verifyRestored(ctx, &a.runState, startedAt)
+	return a.clients.verifyRestored(ctx, &a.runState, a.drill.events.At(EventPlanned))
 }
 
 // restart ends the fault, or restarts its victims.
@@ -155,20 +155,6 @@ func (a *applicationRehearsal) restart(ctx context.Context) (err error) {
 		return err
 	}
 	rec.Restored, err = d.Follow(ctx, rec.Plan, a.cluster)
-	return err
-}
-
-// stopForRestore stops the survivors. For a replay, it then applies the members' WALs to the backup.
-func (a *applicationRehearsal) stopForRestore(ctx context.Context) (err error) {
-	d := a.drill
-	rec := &a.recovery
-	if !rec.Outage.LostQuorum() {
-		return fmt.Errorf("the cluster did not lose quorum (%s). Use --lose all or --recovery restart", rec.Outage.Proof.Reason)
-	}
-	if d.spec.Route == recovery.RouteReplay {
-		return d.stopAndReplay(ctx, rec, rec.Outage)
-	}
-	rec.Down, err = d.StopAll(ctx, rec.Outage)
 	return err
 }
 

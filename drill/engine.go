@@ -27,6 +27,8 @@ type engine struct {
 	random *rand.Rand
 
 	clients   clients
+	saver     saver
+	restorer  restorer
 	installer *installer
 
 	state     *scenario.State
@@ -71,6 +73,8 @@ func (i impossibleError) Unwrap() error { return i.error }
 func newEngine(d *Drill, zones []scenario.Zone) *engine {
 	e := &engine{
 		drill:    d,
+		saver:    etcdctlSaver{},
+		restorer: etcdutlRestorer{},
 		random:   d.spec.Stream(spec.StreamVictims),
 		state:    scenario.NewState(d.spec.Members, zones),
 		injuries: map[string][]injury{},

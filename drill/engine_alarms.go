@@ -23,24 +23,24 @@ import (
 // This file handles the alarms that a recovered cluster inherits with its data. As in a backup check, the recovery provides a sufficient
 // quota and disarms them before its first write, so that this counts toward the recovery time.
 
-// prepareForAlarms returns the options for the history's recovery, which has been planned. There are none unless the cluster may inherit an
+// prepareForAlarms adapts the procedure of the history's recovery to an alarm. It does nothing unless the cluster may inherit an
 // alarm, so that an alarm which etcd has wrongly kept fails the recovery.
-func (e *engine) prepareForAlarms(step scenario.Step) []BootOption {
+func (e *engine) prepareForAlarms(step scenario.Step, p *procedure) {
 	h := e.history
 	backup := h.recovery.Source
 	mayHaveFilledUp := h.drill.hasHadQuota() && len(backup.Alarms) > 0 // an application can do that without a step
 	if !e.state.MayInheritAlarm(step) && !mayHaveFilledUp {
-		return nil
+		return
 	}
 	// A compaction would also make room, but would remove the history before it has been verified.
 	raised := e.raiseQuota(2 * backup.SizeBytes)
-	others := h.recovery.Plan.Warnings
-	h.recovery.Plan.Warnings = slices.Concat(others, alarmWarning(nil, raised))
-	return []BootOption{BeforeFirstWrite(func(ctx context.Context, newCluster *RestoredCluster) error {
+	others := p.plan.Warnings
+	p.plan.Warnings = slices.Concat(others, alarmWarning(nil, raised))
+	p.options = append(p.options, BeforeFirstWrite(func(ctx context.Context, newCluster *RestoredCluster) error {
 		err := h.disarmInherited(ctx, newCluster)
 		h.recovery.Plan.Warnings = slices.Concat(others, alarmWarning(newCluster.Disarmed, raised))
 		return err
-	})}
+	}))
 }
 
 // alarmWarning returns at most one warning about what a recovery had to do before its first write. raised is the result of raiseQuota.

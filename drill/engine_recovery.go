@@ -2,14 +2,11 @@ package drill
 
 import (
 	"context"
-	"fmt"
-	"path/filepath"
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/faults"
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/harness/identity"
-	"github.com/etcd-drill/etcd-drill/internal/act/request"
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/scenario"
@@ -17,40 +14,6 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
-
-// namedBackup is a backup that a step has taken. The file holds its own history, so later compactions do not affect its verification.
-type namedBackup struct {
-	source    recovery.Source
-	taken     verify.Taken
-	snapshots []savedSnapshot  // empty for a database copy
-	history   *scenarioHistory // whose ledger accounts for the backup's contents
-	flushed   []string         // the members that had been shut down gracefully when it was taken
-	users     request.Users    // what the requests had done to the users in it
-}
-
-// backUp saves a snapshot or copies a database. The file stays in the work directory until the run ends.
-func (e *engine) backUp(ctx context.Context, step scenario.Step) (err error) {
-	m := e.member(step.Target[0])
-	// The phases write a backup to a fixed path in the drill's directory, so each backup gets a directory of its own.
-	dir := filepath.Join(e.drill.run.WorkDir(), fmt.Sprintf("backup-%d", len(e.backups)+1))
-	d := e.history.drill.child(artifacts.Folder(dir), e.drill.events)
-	startedAt := time.Now()
-	backup := namedBackup{taken: verify.Taken{At: startedAt}, history: e.history, flushed: e.state.Flushed()}
-	if step.Verb == scenario.CopyDB {
-		backup.source, err = d.copyDB(ctx, m)
-	} else if backup.source, err = d.BackupFrom(ctx, m); err == nil {
-		backup.snapshots = d.snapshots
-		if e.state.Healthy() { // the member has then applied every request
-			backup.users = e.history.requests.Users()
-		}
-		backup.taken = verify.Taken{From: m.ID(), Name: m.Name(), At: d.snapshots[0].requested}
-	}
-	e.backups[step.Backup] = backup
-	if ongoing := e.unrecovered(); ongoing != nil && err == nil {
-		ongoing.addBackup(startedAt, d.events.Latest(EventFetched))
-	}
-	return err
-}
 
 // recoverCluster ends the history with a restore or a forced cluster, and verifies the result.
 func (e *engine) recoverCluster(ctx context.Context, step scenario.Step) error {
@@ -96,7 +59,7 @@ func (e *engine) recoverCluster(ctx context.Context, step scenario.Step) error {
 }
 
 // replaceCluster stops the old cluster and starts the new one. It logs the history's events from which the recovery time is derived.
-func (e *engine) replaceCluster(ctx context.Context, step scenario.Step) (err error) {
+func (e *engine) replaceCluster(ctx context.Context, step scenario.Step) error {
 	h := e.history
 	d := h.drill
 	rec := &h.recovery
@@ -125,62 +88,62 @@ func (e *engine) replaceCluster(ctx context.Context, step scenario.Step) (err er
 		h.backup = e.backups[step.Backup]
 		rec.Source = h.backup.source
 	}
-	if err := e.stopForRecovery(ctx, step.Method); err != nil {
-		return err
-	}
-	e.planBuilds(step)
-	e.lanes.beginRecovery(e.state.Members(), e.installer.plan)
-	if step.Restores() {
-		rec.Plan, err = e.planRestore(step)
-	} else {
-		rec.Plan, err = d.PlanForce(rec.Down, step.Target[0])
-	}
-	if err != nil {
-		return err
-	}
-	opts := e.prepareForAlarms(step)
-	if rec.Restored, err = d.followChecked(ctx, rec.Plan, rec.Down.Cluster, opts...); err != nil {
-		return fmt.Errorf("recover: %w", err)
-	}
-	return nil
-}
-
-// stopForRecovery stops the old cluster. For a replay, it then applies the members' WALs to the backup.
-func (e *engine) stopForRecovery(ctx context.Context, method recovery.Route) (err error) {
-	h := e.history
-	d := h.drill
-	rec := &h.recovery
 	// Only the methods that use the members' files need a graceful shutdown, which can take seconds while a leader looks for a successor.
 	stopped := &Outage{Outage: &faults.Outage{}, cluster: e.cluster}
-	if method == recovery.RouteForce || method == recovery.RouteReplay {
+	if step.Method == recovery.RouteForce || step.Method == recovery.RouteReplay {
 		stopped.Survivors = rec.Outage.remains().survivors
 	}
 	if err := d.createBackupDir(); err != nil {
 		return err
 	}
-	if method != recovery.RouteReplay {
-		rec.Down, err = d.StopAll(ctx, stopped)
-	} else if err = d.stopAndReplay(ctx, rec, stopped); err == nil {
-		h.backup = namedBackup{source: rec.Source, taken: verify.Taken{At: h.backup.taken.At}, history: h}
-	}
-	return err
+	return h.replaceCluster(ctx, stopped, step.Method, func(ctx context.Context) (procedure, error) { return e.plan(ctx, step) })
 }
 
-// planRestore plans to restore the history's backup.
-func (e *engine) planRestore(step scenario.Step) (recovery.Plan, error) {
-	d := e.history.drill
-	rec := &e.history.recovery
-	rec.Down.Flushed = e.history.backup.flushed // a shutdown after the backup was taken does not affect it
+// plan is the planner of a step.
+func (e *engine) plan(ctx context.Context, step scenario.Step) (p procedure, err error) {
+	h := e.history
+	rec := &h.recovery
+	if rec.replayed {
+		h.backup = namedBackup{source: rec.Source, taken: verify.Taken{At: h.backup.taken.At}, history: h}
+	}
+	e.planBuilds(step)
+	e.lanes.beginRecovery(e.state.Members(), e.installer.plan)
+	if step.Restores() {
+		rec.Down.Flushed = h.backup.flushed // a shutdown after the backup was taken does not affect it
+		p, err = e.restorer.plan(ctx, h, step)
+	} else {
+		p.plan, err = h.drill.PlanForce(rec.Down, step.Target[0])
+	}
+	if err == nil {
+		e.prepareForAlarms(step, &p)
+	}
+	return p, err
+}
+
+// restorer restores a scenario's backups.
+type restorer interface {
+	// plan returns the procedure that restores the history's backup on the step's members.
+	plan(ctx context.Context, h *scenarioHistory, step scenario.Step) (procedure, error)
+}
+
+// etcdutlRestorer restores each member with the etcdutl of its build.
+type etcdutlRestorer struct{}
+
+func (etcdutlRestorer) plan(_ context.Context, h *scenarioHistory, step scenario.Step) (procedure, error) {
+	plan, err := h.drill.savePlan(h.newPlan(step, identity.FreshToken()))
+	return procedure{plan: plan}, err
+}
+
+// newPlan stores the description of the recovery's backup, and returns the plan with which a step restores it.
+func (h *scenarioHistory) newPlan(step scenario.Step, token identity.Token) (recovery.Plan, error) {
+	d := h.drill
+	rec := &h.recovery
 	if err := artifacts.WriteJSON(d.folder.Source(), rec.Source); err != nil {
 		return recovery.Plan{}, err
 	}
-	var seats []harness.Seat
-	for _, name := range step.Target {
-		place, err := d.places().Place(name)
-		if err != nil {
-			return recovery.Plan{}, err
-		}
-		seats = append(seats, harness.Seat{Name: name, PeerURL: place.PeerURL})
+	seats, err := d.seatsOf(step.Target)
+	if err != nil {
+		return recovery.Plan{}, err
 	}
 	opts, err := d.restoreOptions()
 	if err != nil {
@@ -190,8 +153,19 @@ func (e *engine) planRestore(step scenario.Step) (recovery.Plan, error) {
 	if step.Method == recovery.RouteSeed {
 		newPlan = recovery.NewSeedPlan
 	}
-	opts = append(opts, recovery.WithSeats(seats...), recovery.WithBump(step.Bump))
-	return d.savePlan(newPlan(rec.Source, rec.Down.Layout(), identity.FreshToken(), opts...))
+	return newPlan(rec.Source, rec.Down.Layout(), token, append(opts, recovery.WithSeats(seats...), recovery.WithBump(step.Bump))...)
+}
+
+// seatsOf returns the named members with their peer URLs.
+func (d *Drill) seatsOf(names []string) (seats []harness.Seat, _ error) {
+	for _, name := range names {
+		place, err := d.places().Place(name)
+		if err != nil {
+			return nil, err
+		}
+		seats = append(seats, harness.Seat{Name: name, PeerURL: place.PeerURL})
+	}
+	return seats, nil
 }
 
 // verifyRestore is like Drill.Verify for a history. It compares the backup with the ledger of the history in which it was taken.

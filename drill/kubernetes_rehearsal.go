@@ -9,6 +9,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/act/apiserver"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
+	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
 // configMapsPerChange is the number of ConfigMaps for each kind of change after the backup: create, update and delete.
@@ -109,8 +110,5 @@ func (k *kubernetesRehearsal) failAndRestore(ctx context.Context, cluster *harne
 	if rec.Outage, err = d.Inject(ctx, cluster, d.fault); err != nil {
 		return err
 	}
-	if rec.Down, err = d.StopAll(ctx, rec.Outage); err != nil {
-		return err
-	}
-	return k.restoreStopped(ctx)
+	return k.replaceCluster(ctx, rec.Outage, recovery.RouteRestore, k.planFromSpec)
 }

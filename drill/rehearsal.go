@@ -3,12 +3,10 @@ package drill
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"strconv"
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/harness"
-	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/internal/act/admin"
 	"github.com/etcd-drill/etcd-drill/internal/act/readiness"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
@@ -152,45 +150,27 @@ func (r *rehearsal) restoreFromBackup(ctx context.Context) (err error) {
 	if rec.Ledger, err = r.workload.Stop(ctx); err != nil {
 		return err
 	}
-	if d.spec.Route == recovery.RouteReplay {
-		err = d.stopAndReplay(ctx, rec, rec.Outage)
-	} else if rec.Down, err = d.StopAll(ctx, rec.Outage); err == nil && d.spec.Source == recovery.DBCopy {
-		rec.Source, err = d.CopyDB(ctx, rec.Down, rec.Outage)
-	}
-	if err != nil {
-		return err
-	}
-	newPlan := d.Plan
-	if d.spec.RouteOrDefault() == recovery.RouteSeed {
-		newPlan = d.PlanSeed
-	}
-	if rec.Plan, err = newPlan(rec.Source, rec.Down, identity.FreshToken()); err != nil {
-		return err
-	}
-	if d.spec.During == Restoring {
-		if err := d.abortRestore(ctx, rec.Plan); err != nil {
-			return err
-		}
-		if rec.Plan, err = newPlan(rec.Source, rec.Down, identity.FreshToken()); err != nil {
-			return err
-		}
-	}
-	if rec.Restored, err = d.followChecked(ctx, rec.Plan, rec.Down.Cluster); err != nil {
-		return fmt.Errorf("recover: %w", err)
-	}
-	return nil
+	return r.replaceCluster(ctx, rec.Outage, d.spec.Route, r.planRestore)
 }
 
-// restoreStopped restores the stopped cluster from the recovery's backup, for the workflows whose clients keep running meanwhile.
-func (s *runState) restoreStopped(ctx context.Context) (err error) {
-	rec := &s.recovery
-	if rec.Plan, err = s.drill.Plan(rec.Source, rec.Down, identity.FreshToken()); err != nil {
-		return err
+// planRestore is like planFromSpec, but first copies a database or interrupts a restore, if the spec asks for that.
+func (r *rehearsal) planRestore(ctx context.Context) (_ procedure, err error) {
+	d := r.drill
+	rec := &r.recovery
+	if d.spec.Source == recovery.DBCopy && !rec.replayed {
+		if rec.Source, err = d.CopyDB(ctx, rec.Down, rec.Outage); err != nil {
+			return procedure{}, err
+		}
 	}
-	if rec.Restored, err = s.drill.Follow(ctx, rec.Plan, rec.Down.Cluster); err != nil {
-		return fmt.Errorf("recover: %w", err)
+	p, err := r.planFromSpec(ctx)
+	if err != nil || d.spec.During != Restoring {
+		return p, err
 	}
-	return nil
+	rec.Plan = p.plan
+	if err := d.abortRestore(ctx, rec.Plan); err != nil {
+		return procedure{}, err
+	}
+	return r.planFromSpec(ctx)
 }
 
 // forceNewCluster restarts the best survivor with --force-new-cluster and adds the other members to it.
@@ -204,14 +184,10 @@ func (r *rehearsal) forceNewCluster(ctx context.Context) error {
 	if rec.Ledger, err = r.workload.Stop(ctx); err != nil {
 		return err
 	}
-	if rec.Down, err = d.StopAll(ctx, rec.Outage); err != nil {
-		return err
-	}
-	if rec.Plan, err = d.PlanForce(rec.Down, survivor.Name()); err != nil {
-		return err
-	}
-	rec.Restored, err = d.followChecked(ctx, rec.Plan, rec.Down.Cluster)
-	return err
+	return r.replaceCluster(ctx, rec.Outage, recovery.RouteForce, func(context.Context) (procedure, error) {
+		plan, err := d.PlanForce(rec.Down, survivor.Name())
+		return procedure{plan: plan}, err
+	})
 }
 
 // replaceMembers replaces the failed minority. The workload keeps running, because the cluster must keep its quorum throughout.

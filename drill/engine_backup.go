@@ -1,0 +1,74 @@
+package drill
+
+import (
+	"context"
+	"fmt"
+	"path/filepath"
+	"time"
+
+	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/act/request"
+	"github.com/etcd-drill/etcd-drill/internal/artifacts"
+	"github.com/etcd-drill/etcd-drill/internal/scenario"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+	"github.com/etcd-drill/etcd-drill/recovery"
+)
+
+// namedBackup is a backup that a step has taken. The file holds its own history, so later compactions do not affect its verification.
+type namedBackup struct {
+	source    recovery.Source
+	taken     verify.Taken
+	snapshots []savedSnapshot  // empty for a database copy
+	history   *scenarioHistory // whose ledger accounts for the backup's contents
+	flushed   []string         // the members that had been shut down gracefully when it was taken
+	users     request.Users    // what the requests had done to the users in it
+}
+
+// saver takes a scenario's backups.
+type saver interface {
+	// save takes a backup of the member. d has a directory of its own, and logs EventFetched once the backup is complete.
+	save(ctx context.Context, d *Drill, m *harness.Member) (namedBackup, error)
+}
+
+// etcdctlSaver saves a snapshot with the etcdctl of the member's build.
+type etcdctlSaver struct{}
+
+func (etcdctlSaver) save(ctx context.Context, d *Drill, m *harness.Member) (namedBackup, error) {
+	source, err := d.BackupFrom(ctx, m)
+	if err != nil {
+		return namedBackup{}, err
+	}
+	taken := verify.Taken{From: m.ID(), Name: m.Name(), At: d.snapshots[0].requested}
+	return namedBackup{source: source, taken: taken, snapshots: d.snapshots}, nil
+}
+
+// databaseSaver copies the database of a member that is down.
+type databaseSaver struct{}
+
+func (databaseSaver) save(ctx context.Context, d *Drill, m *harness.Member) (namedBackup, error) {
+	taken := verify.Taken{At: time.Now()}
+	source, err := d.copyDB(ctx, m)
+	return namedBackup{source: source, taken: taken}, err
+}
+
+// backUp runs a backup or copy-db step. The backup stays in the work directory until the run ends.
+func (e *engine) backUp(ctx context.Context, step scenario.Step, by saver) error {
+	// The phases write a backup to a fixed path in the drill's directory, so each backup gets a directory of its own.
+	dir := filepath.Join(e.drill.run.WorkDir(), fmt.Sprintf("backup-%d", len(e.backups)+1))
+	d := e.history.drill.child(artifacts.Folder(dir), e.drill.events)
+	startedAt := time.Now()
+	backup, err := by.save(ctx, d, e.member(step.Target[0]))
+	if err != nil {
+		return err
+	}
+	backup.history = e.history
+	backup.flushed = e.state.Flushed()
+	if e.state.Healthy() { // the member has then applied every request
+		backup.users = e.history.requests.Users()
+	}
+	e.backups[step.Backup] = backup
+	if ongoing := e.unrecovered(); ongoing != nil {
+		ongoing.addBackup(startedAt, d.events.Latest(EventFetched))
+	}
+	return nil
+}
