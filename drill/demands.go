@@ -73,7 +73,7 @@ func (d *Drill) circumstancesOfRestore(r Recovery) circumstances {
 	if d.policy.ownWorkload {
 		return c
 	}
-	c.unflushed = r.Source.Kind == recovery.DBCopy && !slices.Contains(r.Down.Flushed, r.Source.Member)
+	c.unflushed = r.Source.Kind == recovery.DBCopy && r.own == nil && !slices.Contains(r.Down.Flushed, r.Source.Member)
 	if !r.Outage.isFromSteps() {
 		mayKeepLaterWrites := d.policy.externalRecovery || d.spec.Route == recovery.RouteReplay
 		c.underLoad = d.ledgerOrLast(r.Ledger).wasRunningDuring(r.Outage) && d.spec.Workload != Idle

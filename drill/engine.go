@@ -57,6 +57,8 @@ type engine struct {
 	warnings []string              // see warnOfRollout
 	finished bool
 
+	ownCodeNotes []string // warnings about how the user's backup and restore code was used
+
 	leftUnrestored      bool // an application's test has ended while only a restore could recover the cluster
 	mayHaveOtherWriters bool // a test with the workload has asked how to reach a member
 }
@@ -84,6 +86,7 @@ func newEngine(d *Drill, zones []scenario.Zone) *engine {
 	}
 	e.clients = workloadClients{engine: e}
 	e.installer = newInstaller(d, e.state)
+	e.useCommands()
 	return e
 }
 
@@ -365,6 +368,7 @@ func (e *engine) conclude(ctx context.Context, runErr error) (verify.Verdict, er
 	evidence := verify.Evidence{Required: d.required, Scenario: &verify.Scenario{LastSteps: []string{}, Finished: e.finished}}
 	evidence.Scenario.LeftUnrestored = e.leftUnrestored
 	evidence.Scenario.AddressGiven = e.mayHaveOtherWriters
+	evidence.Scenario.UsedOwnCode = e.hasRestored(func(verify.OwnCode) bool { return true })
 	evidence.Scenario.Trials = e.trials
 	evidence.Scenario.Rollout = e.rollout
 	evidence.Scenario.Warnings = e.warnings

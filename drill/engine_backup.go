@@ -22,6 +22,27 @@ type namedBackup struct {
 	history   *scenarioHistory // whose ledger accounts for the backup's contents
 	flushed   []string         // the members that had been shut down gracefully when it was taken
 	users     request.Users    // what the requests had done to the users in it
+
+	// before and after are snapshots that enclose the backup. Both are the source itself, unless the user's code has taken it.
+	before, after recovery.Source
+	code          string        // the name of that code, if any; source then has only the path of its directory
+	digest        string        // of the file or the directory, when the backup was taken
+	untimed       time.Duration // how much of the step was spent on those snapshots
+}
+
+// backupOf returns the backup that consists of a checked file.
+func backupOf(source recovery.Source, taken verify.Taken) namedBackup {
+	return namedBackup{source: source, taken: taken, before: source, after: source, digest: source.SHA256}
+}
+
+// movedTo returns the backup with the path of an identical copy.
+func (b namedBackup) movedTo(path string) namedBackup {
+	b.source.Path = path
+	if b.code == "" {
+		b.before = b.source
+		b.after = b.source
+	}
+	return b
 }
 
 // saver takes a scenario's backups.
@@ -38,8 +59,9 @@ func (etcdctlSaver) save(ctx context.Context, d *Drill, m *harness.Member) (name
 	if err != nil {
 		return namedBackup{}, err
 	}
-	taken := verify.Taken{From: m.ID(), Name: m.Name(), At: d.snapshots[0].requested}
-	return namedBackup{source: source, taken: taken, snapshots: d.snapshots}, nil
+	backup := backupOf(source, verify.Taken{From: m.ID(), Name: m.Name(), At: d.snapshots[0].requested})
+	backup.snapshots = d.snapshots
+	return backup, nil
 }
 
 // databaseSaver copies the database of a member that is down.
@@ -48,7 +70,7 @@ type databaseSaver struct{}
 func (databaseSaver) save(ctx context.Context, d *Drill, m *harness.Member) (namedBackup, error) {
 	taken := verify.Taken{At: time.Now()}
 	source, err := d.copyDB(ctx, m)
-	return namedBackup{source: source, taken: taken}, err
+	return backupOf(source, taken), err
 }
 
 // backUp runs a backup or copy-db step. The backup stays in the work directory until the run ends.
@@ -68,7 +90,8 @@ func (e *engine) backUp(ctx context.Context, step scenario.Step, by saver) error
 	}
 	e.backups[step.Backup] = backup
 	if ongoing := e.unrecovered(); ongoing != nil {
-		ongoing.addBackup(startedAt, d.events.Latest(EventFetched))
+		ongoing.addBackup(startedAt.Add(backup.untimed), d.events.Latest(EventFetched))
 	}
+	e.excludeFromRecovery(backup.untimed)
 	return nil
 }

@@ -5,12 +5,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/etcd-drill/etcd-drill/faults"
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/act/application"
+	"github.com/etcd-drill/etcd-drill/internal/act/ownrecovery"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/scenario"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
@@ -245,11 +248,11 @@ func (f *fixture) Heal(ctx context.Context) (application.Recovery, error) {
 // Restore implements application.Cluster.
 func (f *fixture) Restore(ctx context.Context, backup recovery.Source, bump bool) (_ application.Recovery, err error) {
 	step := scenario.Step{Verb: scenario.Restore}
-	if step.Backup, err = f.nameOf(backup); err != nil {
+	if step.Backup, err = f.nameOf(ctx, backup); err != nil {
 		return application.Recovery{}, err
 	}
 	if bump {
-		if step.Bump, err = f.bumpFor(ctx, backup); err != nil {
+		if step.Bump, err = f.bumpFor(ctx, f.steps.engine.backups[step.Backup].before); err != nil {
 			return application.Recovery{}, err
 		}
 	}
@@ -268,19 +271,40 @@ func (f *fixture) result(err error) (application.Recovery, error) {
 	return application.Recovery{Verdict: e.history.verdict, Leased: e.step().Leased}, nil
 }
 
-// nameOf returns the name by which steps refer to a backup. An application's test may also restore a backup of a different cluster.
-func (f *fixture) nameOf(backup recovery.Source) (string, error) {
+// nameOf returns the name by which steps refer to a backup, or to the one of which it is an identical copy. An application's test may also
+// restore a backup of a different cluster.
+func (f *fixture) nameOf(ctx context.Context, backup recovery.Source) (string, error) {
 	e := f.steps.engine
+	if backup.Path == "" {
+		return "", fmt.Errorf("%w: no backup specified. Pass the result of Backup or CopyDB", ErrUsage)
+	}
 	for name, taken := range e.backups {
-		if taken.source.Path == backup.Path {
+		if taken.source.Path == backup.Path && strings.HasPrefix(backup.Path, f.drill.run.WorkDir()) { // the test may reuse its own paths
 			return name, nil
 		}
 	}
-	if f.hasWorkload || backup.SHA256 == "" {
-		return "", fmt.Errorf("%w: no backup specified. Pass the result of Backup or CopyDB", ErrUsage)
+	path, err := filepath.Abs(backup.Path)
+	if err != nil {
+		return "", err
+	}
+	digest, err := ownrecovery.Digest(ctx, path)
+	if err != nil {
+		return "", fmt.Errorf("%w: read the backup: %w", ErrUsage, err)
+	}
+	for _, name := range slices.Sorted(maps.Keys(e.backups)) {
+		taken := e.backups[name]
+		withDeltas, _ := ownrecovery.Digest(ctx, taken.source.Path) // empty if it has been deleted
+		if digest != "" && (digest == taken.digest || digest == withDeltas) {
+			e.backups[name] = taken.movedTo(path) // the test may have deleted the original
+			return name, nil
+		}
+	}
+	if f.hasWorkload || backup.SHA256 != digest || digest == "" {
+		return "", fmt.Errorf("%w: %s differs from every backup of this test. Pass the result of Backup or CopyDB, or an identical copy",
+			ErrUsage, backup.Path)
 	}
 	name := fmt.Sprintf("file-%d", len(e.backups)+1)
-	e.backups[name] = namedBackup{source: backup}
+	e.backups[name] = backupOf(backup, verify.Taken{})
 	e.state.Apply(scenario.Step{Verb: scenario.Backup, Backup: name})
 	return name, nil
 }

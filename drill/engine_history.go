@@ -245,6 +245,7 @@ func (e *engine) closeHistory(ctx context.Context, runErr error) error {
 		e.drill.trackCluster(cluster)
 	}
 	e.drill.generation = d.generation
+	errs = append(errs, os.RemoveAll(h.stagingDir()))
 	errs = append(errs, os.RemoveAll(d.folder.Backup())) // the result of a replay; the other backups are in the work directory
 	return errors.Join(err, errors.Join(errs...), d.events.Close())
 }

@@ -34,13 +34,14 @@ func TestRecoveryDuringAnAlarmUsesTheMembersQuota(t *testing.T) {
 		h.recovery.Source = recovery.Source{SizeBytes: 1500, Alarms: []ledger.Alarm{{Type: "NOSPACE"}}}
 		e := &engine{state: state, installer: in, history: h}
 
-		if e.prepareForAlarms(scenario.Step{Verb: scenario.Restore}) == nil {
+		var p procedure
+		if e.prepareForAlarms(scenario.Step{Verb: scenario.Restore}, &p); p.options == nil {
 			t.Errorf("%s: the alarm would not be disarmed", name)
 		}
 		if now, later := d.quotaWith(in.plan.FlagsOf("m1")), d.quotaWith(state.FlagsOf("m1")); now != c.want || later != c.want {
 			t.Errorf("%s: got the quota %d, and %d after a restart; want %d", name, now, later, c.want)
 		}
-		if warnings := h.recovery.Plan.Warnings; (len(warnings) > 0) != (c.want == 3000) {
+		if warnings := p.plan.Warnings; (len(warnings) > 0) != (c.want == 3000) {
 			t.Errorf("%s: got the warnings %q", name, warnings)
 		}
 	}

@@ -2,6 +2,7 @@ package drill
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/faults"
@@ -20,11 +21,18 @@ func (e *engine) recoverCluster(ctx context.Context, step scenario.Step) error {
 	h := e.history
 	d := h.drill
 	rec := &h.recovery
+	if step.Restores() {
+		h.backup = e.backups[step.Backup]
+		rec.Source = h.backup.source
+		if err := e.restorerFor(step).open(ctx, e); err != nil {
+			return err
+		}
+	}
 	recovered := &report.ScenarioRecovery{QuorumLost: e.unrecovered() != nil, History: d.history, OldCluster: e.cluster.ID()}
 	e.step().Recovery = recovered
 	startedAt := time.Now()
 	err := e.replaceCluster(ctx, step)
-	recovered.RTO = d.events.Recovery()
+	recovered.RTO = report.Shorten(d.events.Recovery(), report.PartRestore, rec.untimed)
 	e.outages[len(e.story)-1] = e.outage().evidence()
 	if ongoing := e.unrecovered(); ongoing != nil {
 		recovered.RTO = ongoing.adjust(recovered.RTO)
@@ -84,10 +92,6 @@ func (e *engine) replaceCluster(ctx context.Context, step scenario.Step) error {
 	if err := e.clients.stopForRecovery(ctx); err != nil {
 		return err
 	}
-	if step.Restores() {
-		h.backup = e.backups[step.Backup]
-		rec.Source = h.backup.source
-	}
 	// Only the methods that use the members' files need a graceful shutdown, which can take seconds while a leader looks for a successor.
 	stopped := &Outage{Outage: &faults.Outage{}, cluster: e.cluster}
 	if step.Method == recovery.RouteForce || step.Method == recovery.RouteReplay {
@@ -110,7 +114,7 @@ func (e *engine) plan(ctx context.Context, step scenario.Step) (p procedure, err
 	e.lanes.beginRecovery(e.state.Members(), e.installer.plan)
 	if step.Restores() {
 		rec.Down.Flushed = h.backup.flushed // a shutdown after the backup was taken does not affect it
-		p, err = e.restorer.plan(ctx, h, step)
+		p, err = e.restorerFor(step).plan(ctx, e, step)
 	} else {
 		p.plan, err = h.drill.PlanForce(rec.Down, step.Target[0])
 	}
@@ -122,14 +126,35 @@ func (e *engine) plan(ctx context.Context, step scenario.Step) (p procedure, err
 
 // restorer restores a scenario's backups.
 type restorer interface {
-	// plan returns the procedure that restores the history's backup on the step's members.
-	plan(ctx context.Context, h *scenarioHistory, step scenario.Step) (procedure, error)
+	// open prepares the history's backup, before the cluster is stopped.
+	open(ctx context.Context, e *engine) error
+	// plan returns the procedure that restores that backup on the step's members.
+	plan(ctx context.Context, e *engine, step scenario.Step) (procedure, error)
+}
+
+// restorerFor returns the restorer of a step. The user's code does not know the files of a copy-db step and of a replay.
+func (e *engine) restorerFor(step scenario.Step) restorer {
+	if step.Method != recovery.RouteReplay && e.backups[step.Backup].source.Kind != recovery.DBCopy {
+		return e.restorer
+	}
+	if own, ok := e.restorer.(ownRestorer); ok {
+		e.noteOwnCode(fmt.Sprintf("%s used etcdutl instead of %s, as every copied database and every replay does", e.position, own.code.Name))
+	}
+	return etcdutlRestorer{}
 }
 
 // etcdutlRestorer restores each member with the etcdutl of its build.
 type etcdutlRestorer struct{}
 
-func (etcdutlRestorer) plan(_ context.Context, h *scenarioHistory, step scenario.Step) (procedure, error) {
+func (etcdutlRestorer) open(ctx context.Context, e *engine) error {
+	if e.history.backup.code == "" {
+		return nil
+	}
+	return e.readOwnBackup(ctx)
+}
+
+func (etcdutlRestorer) plan(_ context.Context, e *engine, step scenario.Step) (procedure, error) {
+	h := e.history
 	plan, err := h.drill.savePlan(h.newPlan(step, identity.FreshToken()))
 	return procedure{plan: plan}, err
 }

@@ -213,6 +213,7 @@ func (r Recovery) evidence(required verify.Required, ids verify.Identity) verify
 		Source:   collect.SourceOf(r.Plan),
 		Runbook:  r.runbook,
 		Use:      r.probes,
+		OwnCode:  r.own,
 	}
 	if evidence.Members == r.Restored.Size() { // otherwise members are missing, and their IDs are unknown
 		evidence.Roster = collect.ExpectedMembers(r.Restored.Cluster)
@@ -251,7 +252,7 @@ func (r Recovery) plannedIdentity() verify.Identity {
 // identityAfterOutage returns the planned IDs together with the old cluster's IDs, which must not reappear.
 func (r Recovery) identityAfterOutage() verify.Identity {
 	ids := r.plannedIdentity()
-	ids.Unplanned = r.Plan.Layout.Token == ""
+	ids.Unplanned = r.Plan.Layout.Token == "" || r.isRestoredByOwnCode()
 	ids.OldCluster = r.Down.Cluster.ID()
 	ids.OldMembers = append(collect.MemberIDs(r.Down.Cluster), r.firstRestore...)
 	ids.Rejoined = r.runbook != nil && r.Restored.Size() > 1 && ids.HasOneOf(collect.MemberIDs(r.Restored.Cluster))

@@ -42,6 +42,8 @@ func decisiveFields() map[string]verify.Check { //nolint:funlen // one table
 		"HashCheck.Missing":           verify.CheckHashCheck,
 		"RestoreAttempt.Accepted":     verify.CheckHashCheck,
 		"RestoreAttempt.Refusal":      verify.CheckHashCheck,
+		"Evidence.OwnCode":            verify.CheckOwnCode,
+		"OwnCode.From":                verify.CheckOwnCode,
 		"Scenario.Trials":             verify.CheckContract,
 		"Trial.Name":                  verify.CheckContract,
 		"Trial.Kept":                  verify.CheckContract,
@@ -110,6 +112,7 @@ func otherFields() map[string]string {
 	return map[string]string{
 		"BackupTools":    "Unavailable Revision Member MemberRevision",
 		"HashCheck":      "Command Unavailable",
+		"OwnCode":        "Backup Restore To Keys Leases Uncompared LaterAuth UnaskedBump ReusedID",
 		"Trial":          "Promise Version Problem Unavailable",
 		"KeptKeys":       "Member Revision ReadAt Same Uncompared Missing Changed Unexpected",
 		"SnapshotStatus": "Command Failure Entries",
@@ -117,7 +120,7 @@ func otherFields() map[string]string {
 
 		"Evidence": "Format Witness Source Origin Disarmed Demands Runbook Leaderless ReadBy Incidents Incomplete CrashTested " +
 			"CrashTestSkipped Ledgers Scenario ElectionTimeout KeptKeys",
-		"Scenario":       "LastSteps Finished LeftUnrestored AddressGiven Lineage Warnings",
+		"Scenario":       "LastSteps Finished LeftUnrestored AddressGiven UsedOwnCode Lineage Warnings",
 		"Stage":          "Version SawJoin",
 		"Rollout":        "Unused",
 		"VersionReading": "Expected",

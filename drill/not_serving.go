@@ -28,7 +28,7 @@ func (r Recovery) notServingIncident(ctx context.Context, reason error) verify.I
 	case errors.Is(reason, recovery.ErrPanicked):
 		observed = "nothing was restored: " + recovery.ErrPanicked.Error()
 	case finding.Kind == verify.Dead && r.failedToBoot():
-		observed = "etcdutl restored the backup, but the new cluster never accepted a write: " +
+		observed = r.restorerName() + " restored the backup, but the new cluster never accepted a write: " +
 			describeStatuses(readiness.Survey(ctx, r.Restored.Cluster, ""))
 	}
 	return verify.Incident{

@@ -21,7 +21,8 @@ type Options struct {
 	Runtime harness.Runtime
 	// Worker is the command that reads and restores untrusted database files. See offline.Worker.
 	Worker offline.Worker
-	// Embedded is the path of a binary that calls linked.Main. recovery.RouteReplay needs it unless the members are local processes.
+	// Embedded is the path of a binary that calls linked.Main. recovery.RouteReplay needs it unless the members are local processes,
+	// and so do a scenario's Spec.BackupCommand and Spec.RestoreCommand in every runtime.
 	Embedded string
 	// EtcdArgs are additional etcd flags for every member of the original and the recovered cluster.
 	EtcdArgs []string
@@ -98,6 +99,9 @@ func (o Options) checkRequired(s Spec) error {
 	}
 	if o.Worker.Path == "" && (s.UserBackup != nil || s.RouteOrDefault().NeedsSource() || s.Interrupt == spec.InterruptFirstStart) {
 		missing = append(missing, "Worker (a command that calls recovery/offline.Serve)")
+	}
+	if o.Embedded == "" && spec.HasOwnCommands(s) {
+		missing = append(missing, "Embedded (a binary that calls harness/linked.Main)")
 	}
 	if o.App == nil && s.App != nil {
 		missing = append(missing, "App (a function that runs the steps of Spec.App)")

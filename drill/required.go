@@ -41,6 +41,9 @@ func forRecovery(required verify.Required, r Recovery) verify.Required {
 	if r.Plan.BumpRevision > 0 {
 		required = required.With(verify.CheckBump)
 	}
+	if r.own != nil {
+		required = required.With(verify.CheckOwnCode)
+	}
 	if r.Watching != nil {
 		required = required.With(verify.CheckWatch).AtLeast(int64(r.Watching.clients.Len()), verify.CheckWatch)
 	}

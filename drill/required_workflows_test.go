@@ -46,6 +46,7 @@ func workflows() map[string]runFunc {
 		"observation":          observeRestart,
 		"scenario":             runScenario,
 		"application scenario": runApplicationScenario,
+		"own scenario":         runOwnScenario,
 		"phases":               callPhases,
 	}
 }
@@ -268,4 +269,14 @@ func copyRun(t *testing.T, dir string) string {
 		}
 	}
 	return to
+}
+
+func runOwnScenario(ctx context.Context, _ *testing.T, opts drill.Options) (drill.Report, error) {
+	opts.Verify = nil
+	opts.Embedded = linked.Etcd().Program
+	s := scenarioSpec(1, "backup: a; kill: all; restore: a; restore: a")
+	s.EtcdFlags = fastElections
+	s.BackupCommand = "../docs/examples/recovery/save.sh"
+	s.RestoreCommand = "../docs/examples/recovery/restore-member.sh"
+	return drill.Rehearse(ctx, s, opts)
 }

@@ -210,7 +210,7 @@ func (r *runbookRunner) execute(ctx context.Context, writable <-chan struct{}) (
 		d.grantAccess(r.handover)
 	}
 	if r.result.People {
-		return 0, r.playGame(ctx, append(script.Env, script.Site.Environment()...), writable)
+		return 0, r.playGame(ctx, append(script.Env, []string{r.drill.scriptMark()}...), writable)
 	}
 	script.Log = d.folder.RunbookLog()
 	script.Step = func(name string) { _ = d.events.Emit(EventStep, "%s", name) } // if the disk is full, a later write reports it

@@ -47,7 +47,7 @@ func (t *runbookTest) runBackupCommand(ctx context.Context, cluster *harness.Clu
 	if err := d.events.Emit(EventBackupCommand, "%s", name); err != nil {
 		return err
 	}
-	timeout := backupCommandTimeout(ctx)
+	timeout := ownCodeTimeout(ctx, 0)
 	timeoutErr := &backupCommandError{reason: fmt.Sprintf("%s did not finish within %s", name, timeout)}
 	ctx, cancel := context.WithTimeoutCause(ctx, timeout, timeoutErr)
 	defer cancel()
@@ -146,13 +146,4 @@ func (t *runbookTest) addUnusableBackup(ctx context.Context, script userscript.S
 		return err
 	}
 	return errNoNewBackup
-}
-
-// backupCommandTimeout returns 2 minutes, or half of the run's remaining time if that is shorter.
-func backupCommandTimeout(ctx context.Context) time.Duration {
-	timeout := 2 * time.Minute
-	if deadline, ok := ctx.Deadline(); ok {
-		timeout = min(timeout, time.Until(deadline)/2)
-	}
-	return timeout.Round(time.Second)
 }

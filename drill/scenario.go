@@ -154,6 +154,7 @@ func (e *engine) describe(out *Report) error {
 	out.Scenario.MemberChanges = e.lanes.changes
 	out.Scenario.Builds = e.installer.usedVersions()
 	e.clients.describe(out)
+	*out = report.WithSpecWarnings(*out, e.ownCodeWarnings())
 	if len(e.story) > 0 {
 		out.Outage = &verify.Outage{} // faults were injected, but none has cost quorum unless a recovery says so
 	}

@@ -12,6 +12,8 @@ import (
 type Layout struct {
 	Token identity.Token `json:"token"`
 	Seats []Seat         `json:"seats"`
+	// IDs has the members' IDs by name, if they were restored with an unknown token. It is usually nil.
+	IDs map[string]identity.MemberID `json:"-"`
 }
 
 // Seat is one member's entry in a Layout: the name and peer URL that appear in etcd's --initial-cluster flag.
@@ -56,6 +58,9 @@ func (l Layout) InitialCluster() string {
 
 // MemberID predicts the ID of the seat's member.
 func (l Layout) MemberID(seat Seat) identity.MemberID {
+	if id, isKnown := l.IDs[seat.Name]; isKnown {
+		return id
+	}
 	return identity.ComputeMemberID([]string{seat.PeerURL}, l.Token)
 }
 

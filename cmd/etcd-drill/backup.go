@@ -22,6 +22,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/ops/diagnose"
 	"github.com/etcd-drill/etcd-drill/internal/ops/node"
 	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/sys/faultcommand"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
@@ -137,7 +138,7 @@ func (c *backupCommand) configure(ctx context.Context, flags *pflag.FlagSet, arg
 		Policy:  c.policy,
 		Spec:    c.spec,
 		Upload:  c.upload,
-		Guard:   []string{linked.Etcd().Program, guardCommand},
+		Guard:   []string{linked.Etcd().Program, faultcommand.Guard},
 		Timeout: c.timeout,
 		Waiting: func() { fmt.Fprintf(c.textOutput(), "Waiting for another backup job in %s.\n", shell.Path(args[0])) },
 	}

@@ -92,7 +92,7 @@ func (d *drillFlags) validate(flags *pflag.FlagSet) (err error) {
 		return err
 	}
 	// An empty value would silently disable the feature that the flag requests.
-	for _, name := range flagNames("restored against runbook backup-command canary out metrics verify app profile scenario known") {
+	for _, name := range flagNames(flagsOfOwnCode, "restored against runbook canary out metrics verify app profile scenario known") {
 		if flag := flags.Lookup(name); flag != nil && flag.Changed && flag.Value.String() == "" {
 			return usage(fmt.Errorf("--%s is empty. Check the command for an unset variable", name))
 		}
@@ -147,12 +147,13 @@ func (d *drillFlags) validateRunbook(runtimeGiven bool) error {
 	return nil
 }
 
-// refuseHostScripts returns a usage error if the runbook or the backup command is meant for real hosts. drill.Open refuses them too, but
+// refuseHostScripts returns a usage error if one of the user's scripts is meant for real hosts. drill.Open refuses them too, but
 // by then the command may have contacted a cluster. A command that cannot be resolved is reported elsewhere.
 func (d *drillFlags) refuseHostScripts(ctx context.Context) error {
 	runbook, _ := spec.ResolveRunbook(d.spec.Runbook)
 	backupCommand, _ := spec.ResolveCommand("--backup-command", d.spec.BackupCommand)
-	if err := userscript.RefuseHostScripts(ctx, runbook, backupCommand); err != nil {
+	restoreCommand, _ := spec.ResolveCommand("--restore-command", d.spec.RestoreCommand)
+	if err := userscript.RefuseHostScripts(ctx, runbook, backupCommand, restoreCommand); err != nil {
 		return usage(err)
 	}
 	return nil

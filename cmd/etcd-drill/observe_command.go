@@ -12,6 +12,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/harness/linked"
 	"github.com/etcd-drill/etcd-drill/internal/act/userscript"
+	"github.com/etcd-drill/etcd-drill/internal/sys/faultcommand"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
@@ -39,7 +40,7 @@ func newObservedTest(args []string, jsonOutput bool) (*observedTest, error) {
 		Args:   args,
 		Stdout: os.Stdout,
 		Stderr: os.Stderr,
-		Guard:  []string{linked.Etcd().Program, guardCommand},
+		Guard:  []string{linked.Etcd().Program, faultcommand.Guard},
 	}
 	if jsonOutput {
 		command.Stdout = os.Stderr

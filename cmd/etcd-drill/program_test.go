@@ -16,7 +16,7 @@ const programEnv = "ETCD_DRILL_TEST_PROGRAM"
 func TestMain(m *testing.M) {
 	linked.Main()
 	// A worker that ran the tests would start further workers recursively.
-	if os.Getenv(programEnv) != "" || slices.Contains(os.Args, workerCommand) || slices.Contains(os.Args, guardCommand) {
+	if os.Getenv(programEnv) != "" || slices.Contains(os.Args, workerCommand) {
 		os.Exit(run(os.Args[1:]))
 	}
 	etcdtest.ClearCIEnvironment()

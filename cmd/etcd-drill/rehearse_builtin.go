@@ -33,6 +33,9 @@ func (r *rehearseCommand) loadScenarios(flags *pflag.FlagSet) (scenarioSet, erro
 	if selected == upgradeSuite || path.Dir(selected) == upgradeSuite {
 		return upgradeScenarios(selected, r.spec)
 	}
+	if selected == ownCodeSuite || path.Dir(selected) == ownCodeSuite {
+		return ownCodeScenarios(selected)
+	}
 	files, err := builtinScenarios(builtin.Files(), builtinSuite, selected)
 	if err != nil {
 		return scenarioSet{}, err
@@ -68,8 +71,8 @@ func builtinScenarios(dir fs.FS, suite, selected string) (files []scenarioText, 
 		}
 	}
 	if files == nil {
-		return nil, fmt.Errorf("there is no scenario %q. The suites are %s and %s, and the files in %s/ are %s",
-			selected, builtinSuite, upgradeSuite, suite, strings.Join(names, ", "))
+		return nil, fmt.Errorf("there is no scenario %q. The suites are %s, %s and %s, and the files in %s/ are %s",
+			selected, builtinSuite, ownCodeSuite, upgradeSuite, suite, strings.Join(names, ", "))
 	}
 	return files, nil
 }

@@ -8,6 +8,8 @@ import (
 
 	"github.com/dustin/go-humanize/english"
 	"github.com/spf13/pflag"
+
+	"github.com/etcd-drill/etcd-drill/internal/spec"
 )
 
 // mode is one of the things that rehearse can do. It refuses every flag that it does not list.
@@ -43,7 +45,8 @@ const (
 	flagsOfMetrics  = "metrics metrics-name"
 	flagsOfApp      = "app app-timeout app-settle"
 	flagsOfHunt     = "shard known shrink"
-	flagsOfCaller   = "members tls auth separate-wal etcd etcd-flag runtime fault seed timeout out quiet"
+	flagsOfOwnCode  = "backup-command restore-command"
+	flagsOfCaller   = "members tls auth separate-wal etcd etcd-flag runtime fault seed timeout out quiet " + flagsOfOwnCode
 )
 
 func flagNames(groups ...string) []string { return strings.Fields(strings.Join(groups, " ")) }
@@ -75,7 +78,7 @@ func (r *rehearseCommand) modes(flags *pflag.FlagSet) []mode {
 			extends:    "--scenario",
 			about:      "The file's steps describe the disaster and the recovery, and your application replaces the workload",
 			isSelected: flags.Changed("scenario") && flags.Changed("app"),
-			accepts:    flagNames(flagsOfRun, flagsOfCluster, flagsOfApp, flagsOfMetrics, "scenario shard known rto count dry-run"),
+			accepts:    flagNames(flagsOfRun, flagsOfCluster, flagsOfApp, flagsOfMetrics, flagsOfOwnCode, "scenario shard known rto count dry-run"),
 			plan:       r.planScenarios,
 		},
 		{
@@ -83,7 +86,7 @@ func (r *rehearseCommand) modes(flags *pflag.FlagSet) []mode {
 			about:      "The file's steps describe the disaster and the recovery",
 			isSelected: flags.Changed("scenario"),
 			accepts: flagNames(flagsOfRun, flagsOfCluster, flagsOfKube, flagsOfWorkload, flagsOfTargets, flagsOfMetrics, flagsOfHunt,
-				"scenario load count dry-run"),
+				flagsOfOwnCode, "scenario load count dry-run"),
 			plan: r.planScenarios,
 		},
 		{
@@ -177,6 +180,13 @@ func (r *rehearseCommand) modes(flags *pflag.FlagSet) []mode {
 			accepts:    flagNames(runbook, "members fault lose during load restore-members count"),
 			ignores:    flagNames("survivors"),
 			plan:       r.planRehearsals,
+		},
+		{
+			name:       "--backup-command or --restore-command",
+			about:      "The files of " + ownCodeSuite + " describe the disasters. For a different one, write a file for --scenario",
+			isSelected: spec.HasOwnCommands(r.spec),
+			accepts:    flagNames(flagsOfRun, flagsOfCluster, flagsOfWorkload, flagsOfTargets, flagsOfMetrics, flagsOfOwnCode, "count dry-run"),
+			plan:       r.planOwnCodeSuite,
 		},
 		{
 			isSelected: true,

@@ -141,7 +141,7 @@ func TestCommandLinesOfTheReleaseStayValid(t *testing.T) {
 func TestARefusalNamesTheFlagAndTheRemedy(t *testing.T) {
 	for line, want := range map[string]string{
 		"--known k":                              "--known requires --interrupt OPERATION, --duration, or --scenario",
-		"--backup-command x":                     "--backup-command requires --runbook",
+		"--backup-command x --lose all":          "--backup-command or --restore-command cannot be used with --lose",
 		"--scenario a.yaml --app-timeout 1m":     "--app-timeout requires --scenario with --app",
 		"--interrupt restore --separate-wal":     "--separate-wal requires --interrupt restore with --runbook",
 		"--scenario a.yaml --app x --max-lost 0": "--scenario with --app cannot be used with --max-lost. The file's steps",

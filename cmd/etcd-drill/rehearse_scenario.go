@@ -57,6 +57,11 @@ func (r *rehearseCommand) planScenarios(ctx context.Context, flags *pflag.FlagSe
 	if err != nil {
 		return plan{}, usage(err)
 	}
+	return r.planScenarioSet(ctx, set, flags)
+}
+
+// planScenarioSet is planScenarios for files that have been read.
+func (r *rehearseCommand) planScenarioSet(ctx context.Context, set scenarioSet, flags *pflag.FlagSet) (plan, error) {
 	if _, isSet := os.LookupEnv(assertions.Variable); !isSet {
 		r.assertions = set.assertions
 	}

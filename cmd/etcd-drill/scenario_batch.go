@@ -132,8 +132,8 @@ const (
 // drills runs the scenarios, several at a time if that cannot change their results.
 func (b scenarioBatch) drills(ctx context.Context) iter.Seq[finishedDrill] {
 	cpus := runtime.GOMAXPROCS(0)
-	// An application may use fixed ports, and --count stops at the first failure.
-	isSequential := b.flags.spec.App != nil || b.flags.count > 1
+	// The user's scripts may use fixed ports or files, and --count stops at the first failure.
+	isSequential := b.flags.spec.App != nil || spec.HasOwnCommands(b.flags.spec) || b.flags.count > 1
 	if isSequential || cpus == 1 || !sharesCPUs(b.runtime.Name()) {
 		return b.inSequence(ctx)
 	}

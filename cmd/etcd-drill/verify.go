@@ -18,6 +18,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/internal/sys/exitcause"
+	"github.com/etcd-drill/etcd-drill/internal/sys/faultcommand"
 )
 
 // verifyFlags specify a user's script that checks the recovered cluster.
@@ -91,7 +92,7 @@ func newScript(command []string, opts *drill.Options, cluster drill.Recovered) (
 		RunID:   opts.RunID,
 		Command: command,
 		Env:     slices.Concat(withoutClusterVariables(os.Environ()), []string{path}, cluster.Environment),
-		Guard:   []string{linked.Etcd().Program, guardCommand},
+		Guard:   []string{linked.Etcd().Program, faultcommand.Guard},
 		Secrets: secrets,
 	}, tools, nil
 }

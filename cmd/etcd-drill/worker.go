@@ -7,21 +7,18 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/harness/kube/inside"
 	"github.com/etcd-drill/etcd-drill/internal/act/userscript"
-	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
 
 const (
 	// workerCommand opens untrusted database files in a separate process, because they can crash it.
 	workerCommand = "__worker"
-	// guardCommand kills the process group of a --verify script or of observe's command if etcd-drill is killed.
-	guardCommand = "__guard"
 	// supervisorCommand runs one call of an --app script, and kills the processes that it leaves.
 	supervisorCommand = "__supervise"
 )
 
-// subprocessCommands returns the hidden commands that etcd-drill runs as its own subprocesses: the database worker, the scripts' guard and
-// supervisor, and the helper in a member's pod. linked.Main runs the commands that inject faults.
+// subprocessCommands returns the hidden commands that etcd-drill runs as its own subprocesses: the database worker, the scripts'
+// supervisor, and the helper in a member's pod. linked.Main runs the guard and the commands that inject faults.
 func subprocessCommands() []*cobra.Command {
 	hidden := func(name string, args cobra.PositionalArgs, run func(*cobra.Command, []string) error) *cobra.Command {
 		return &cobra.Command{Use: name, Hidden: true, Args: args, RunE: run}
@@ -29,9 +26,6 @@ func subprocessCommands() []*cobra.Command {
 	return []*cobra.Command{
 		hidden(workerCommand, noArgs, func(*cobra.Command, []string) error {
 			return offline.Serve(os.Stdin, os.Stdout, os.Stderr)
-		}),
-		hidden(guardCommand, cobra.ExactArgs(1), func(_ *cobra.Command, args []string) error {
-			return subprocess.ServeGuard(args[0], os.Stdin)
 		}),
 		hidden(supervisorCommand, cobra.MinimumNArgs(3), func(cmd *cobra.Command, args []string) error {
 			catchSIGPIPE() // it must still clean up if etcd-drill has died

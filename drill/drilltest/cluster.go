@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"testing"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -30,6 +31,7 @@ type Cluster struct {
 	keys   int           // for StartWorkload
 	loaded bool          // StartWorkload has been called
 	result *drill.Report // nil before the scenario has ended
+	isLent atomic.Bool   // the user's backup or restore function is running
 }
 
 // fixture is the result of Drill.StartForApplication.
@@ -142,6 +144,8 @@ func (c *Cluster) Heal() {
 // backup's data, the cluster ID is new, and an old member cannot join. The application's requests wait only until the members have been
 // read. The length of the outage, the revisions and the leased keys that came back, vanished or changed are logged.
 //
+// The backup may also be an identical copy of one, as in recovery.Source{Path: downloaded}.
+//
 // Like the restore command, it bumps the revision above every revision that clients have seen. Spec.BumpRevision sets a different bump.
 // The step "restore" of [Cluster.Do] has no such default.
 func (c *Cluster) Restore(backup recovery.Source) {
@@ -161,7 +165,12 @@ func (c *Cluster) RestoreWithoutBump(backup recovery.Source) {
 // the report.
 func (c *Cluster) query(method string, do func(context.Context) error) {
 	c.t.Helper()
+	if c.isLent.Load() {
+		c.queryWhileLent(method, do)
+		return
+	}
 	c.session.must(func(ctx context.Context) error {
+		defer c.isLent.Store(false) // a function that hangs never does that
 		err := do(ctx)
 		switch {
 		case err == nil:

@@ -65,6 +65,9 @@ func (c *Cluster) Report() (result drill.Report) {
 // when the test ends. An application's test needs no Finish, and may end during an outage.
 func (c *Cluster) Finish() drill.Report {
 	c.t.Helper()
+	if c.isLent.Load() {
+		c.queryWhileLent("Finish", c.verify)
+	}
 	c.session.must(c.verify)
 	c.logNotes()
 	return *c.result

@@ -62,6 +62,9 @@ func (f Folder) RunbookLog() string { return filepath.Join(string(f), "runbook.l
 // BackupLog returns the path of the output of the user's backup command.
 func (f Folder) BackupLog() string { return filepath.Join(string(f), "backup.log") }
 
+// RestoreLog returns the path of the restore command's output.
+func (f Folder) RestoreLog() string { return filepath.Join(string(f), "restore.log") }
+
 // lostWrites returns the path of the list of acknowledged writes that the recovery lost.
 func (f Folder) lostWrites() string { return filepath.Join(string(f), "lost.jsonl") }
 

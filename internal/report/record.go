@@ -56,7 +56,8 @@ func (p Page) record() []fact {
 		{Label: "user", Value: r.Execution.User},
 		{Label: "etcd-drill version", Value: r.ToolVersion},
 	}, r.versionFacts(), r.scopeFacts(), r.digestFacts(),
-		scriptFacts("runbook", r.Scripts.Runbook), scriptFacts("backup command", r.Scripts.BackupCommand))
+		scriptFacts("runbook", r.Scripts.Runbook), scriptFacts("backup command", r.Scripts.BackupCommand),
+		scriptFacts("restore command", r.Scripts.RestoreCommand))
 	return slices.DeleteFunc(facts, func(f fact) bool { return f.Value == "" })
 }
 

@@ -118,18 +118,29 @@ func (r Report) recoveryNotes(step ScenarioStep) []string {
 	if recovered.Loss != nil {
 		text += fmt.Sprintf(" at revision %d, %s lost", recovered.RestorePoint, pluralize(recovered.Loss.Writes, "acknowledged write"))
 	}
-	switch recovered.NewCluster {
-	case 0:
+	if recovered.NewCluster == 0 {
 		return []string{text}
-	case recovered.OldCluster:
-		return []string{text, "same cluster ID " + recovered.NewCluster.String()}
+	}
+	plan := cmp.Or(recovered.Plan, &Plan{})
+	hadID := func(other ScenarioRecovery) bool {
+		return other.History <= recovered.History && other.OldCluster == recovered.NewCluster
 	}
 	ids := fmt.Sprintf("new cluster ID %s (was %s)", recovered.NewCluster, recovered.OldCluster)
-	if r.hasFenced(recovered.History) {
+	switch {
+	case plan.RestoredBy != "" && r.Scenario.count(hadID) > 0:
+		ids = fmt.Sprintf("reused cluster ID %s; fencing not tested", recovered.NewCluster)
+	case recovered.NewCluster == recovered.OldCluster:
+		return []string{text, "same cluster ID " + recovered.NewCluster.String()}
+	case r.hasFenced(recovered.History):
 		ids += "; old member fenced off"
 	}
-	if recovered.Plan != nil {
-		ids += "; " + r.hashText(*recovered.Plan)
+	if plan.SavedBy != "" {
+		ids += "; saved by " + plan.SavedBy
+	}
+	if plan.RestoredBy != "" { // nothing is known about its hash check
+		ids += "; restored by " + plan.RestoredBy
+	} else if recovered.Plan != nil {
+		ids += "; " + r.hashText(*plan)
 	}
 	return []string{text, ids}
 }

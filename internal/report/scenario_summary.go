@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"path/filepath"
@@ -9,6 +10,7 @@ import (
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/internal/sys/wrap"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
 // The parts of a title that do not identify a scenario.
@@ -41,6 +43,10 @@ func WriteScenarios(w io.Writer, s Summary, planned int) error {
 	for i, r := range s.Drills {
 		const maxNoteColumns = 100 // the scenario's own result has the rest
 		note := wrap.Truncate(r.whyNotPassed(), maxNoteColumns)
+		if e := r.explanation(); e.Is(verify.ConditionOwnCode) { // the step would leave no room for the cause
+			_, cause, _ := strings.Cut(e.Text, "): ")
+			note = wrap.Truncate(oneLine(cmp.Or(cause, e.Text)), maxNoteColumns)
+		}
 		label := r.Result().label()
 		if s.isKnown(i) {
 			label = labelKnown

@@ -1,10 +1,13 @@
 package report
 
-import "encoding/json"
+import (
+	"encoding/json"
+	"slices"
+)
 
-// WithSpecWarnings returns the report with warnings about the parts of a Go caller's request that had no effect.
+// WithSpecWarnings returns the report with further warnings about the parts of the user's request that had no effect.
 func WithSpecWarnings(r Report, warnings []string) Report {
-	r.specWarnings = warnings
+	r.specWarnings = slices.Concat(r.specWarnings, warnings)
 	return r
 }
 

@@ -135,3 +135,8 @@ func splitCommand(command string) ([]string, error) {
 	}
 	return commandLine(assignments, executable, words[1:]...)
 }
+
+// HasOwnCommands reports whether the user's commands take the place of etcdctl or etcdutl in a scenario.
+func HasOwnCommands(s Spec) bool {
+	return s.Runbook == "" && (s.BackupCommand != "" || s.RestoreCommand != "")
+}

@@ -80,7 +80,8 @@ func (j *judge) checkBackupGrants(want *baseline) error {
 		if present || aboutToExpire {
 			continue
 		}
-		if e.Revision < j.ref.revision { // the backup contains a write that followed the grant
+		isInDelta := j.hasDeltas() && e.Revision >= j.ev.OwnCode.From // a watch shows no grants
+		if e.Revision < j.ref.revision && !isInDelta {                // the backup contains a write that followed the grant
 			j.findings.fail(CheckState, Finding{Kind: Missing, Revision: e.Revision},
 				"%s ends at revision %d and is missing lease %s, which was granted at revision %d. "+
 					"The lease's TTL had not elapsed, and the ledger records no revocation",

@@ -17,10 +17,13 @@ func (j *judge) checkBump() {
 // cancels a watch that starts below the compaction point, but not at it (server/storage/mvcc/watcher_group.go, chooseAll).
 func (j *judge) checkMonotonic() {
 	seen := j.index.maxRevision
-	if resumesAt := seen + 1; resumesAt >= j.ref.startRevision {
-		j.findings.fail(CheckBump, Finding{Kind: Rewound, Revision: seen},
-			"the revision bump is too small: the old cluster acknowledged revision %d, but the restored members start at %d",
-			seen, j.ref.startRevision)
+	const text = "the revision bump is too small: the old cluster acknowledged revision %d, but the restored members start at %d"
+	switch resumesAt := seen + 1; {
+	case resumesAt < j.ref.startRevision:
+	case j.ev.OwnCode != nil && j.ev.OwnCode.UnaskedBump:
+		j.findings.hazard(text, seen, j.ref.startRevision)
+	default:
+		j.findings.fail(CheckBump, Finding{Kind: Rewound, Revision: seen}, text, seen, j.ref.startRevision)
 	}
 }
 

@@ -15,6 +15,7 @@ const (
 	CheckBackup          Check = "source"
 	CheckBackupTools     Check = "backup-tools"
 	CheckHashCheck       Check = "hash-check"
+	CheckOwnCode         Check = "own-code"
 	CheckContract        Check = "tool-contract"
 	CheckRunningCluster  Check = "living"
 	CheckMembers         Check = "members"
@@ -147,6 +148,15 @@ func dataChecks() []checkInfo {
 // clusterChecks returns the checks of the recovered cluster's state, other than its keys.
 func clusterChecks() []checkInfo {
 	return []checkInfo{
+		{
+			check:    CheckOwnCode,
+			name:     "your recovery code",
+			question: "Did your code keep the keys, leases and users that the cluster had at the backup?",
+			since:    9,
+			judge:    (*judge).checkOwnCode,
+			claim:    (*judge).ownCodeClaim,
+			claimIf:  func(j *judge) bool { return j.ev.OwnCode != nil },
+		},
 		{
 			check:     CheckBump,
 			name:      "revision bump",

@@ -23,6 +23,7 @@ const (
 	ConditionWrongID     Condition = "wrong-id"          // the cluster has a different ID than its recovery results in
 	ConditionLostWrites  Condition = "lost-writes"       // writes that the recovery had to keep are lost, and no stored data differs
 	ConditionNotServing  Condition = "not-serving"       // the cluster does not accept writes, or was not restored
+	ConditionOwnCode     Condition = "own-code"          // the user's backup or restore code failed, or produced the wrong files
 	ConditionMemberDown  Condition = "member-down"       // a member does not start, or has exited
 )
 
@@ -68,10 +69,11 @@ func (v Verdict) explained(ev Evidence) Verdict {
 	}
 	run := ev.externalRecovery()
 	v.Explanation = cmp.Or(
-		run.explainOldData(), run.explainSeparate(ev.Identity.OldCluster, v), ev.Scenario.explainKnownUpgrade(v),
+		explainOwnCode(ev.Incidents), run.explainOldData(), run.explainSeparate(ev.Identity.OldCluster, v), ev.Scenario.explainKnownUpgrade(v),
 		ev.Scenario.explainOtherWriter(v), v.Explanation, v.explainKnownCrash(), run.explainDown(),
 		v.explainMemberLists(ev.Incidents), v.explainLostWrites(ev.Runbook != nil), v.explainReusedID(), explainNotServing(ev.Incidents),
 	).afterExit(run)
+	v.Explanation = ev.Scenario.suspectOwnCode(v.Explanation)
 	return v
 }
 

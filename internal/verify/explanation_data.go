@@ -175,6 +175,9 @@ func (o Origin) describeForeign() (text, next string) {
 	return "the cluster has different data: none of its " + keys + " has a value from the old cluster", BinaryValues + "."
 }
 
+// checkBackup is the next step if the backup differs from the ledger.
+const checkBackup = "The backup itself has wrong data. Restore an earlier backup, or one from a different member."
+
 func (j *judge) explainChanged(v Verdict) *Explanation {
 	f, found := v.dataDifference(j.memberListFindings())
 	if !found {
@@ -193,7 +196,7 @@ func (j *judge) explainChanged(v Verdict) *Explanation {
 	case j.ev.Runbook != nil:
 		e.Next = j.nextRestore("Restore every member from an unmodified snapshot, without --skip-hash-check.")
 	case j.ev.Source != nil && j.findings.failures[CheckPrefix] > 0:
-		e.Next = "The backup itself has wrong data. Restore an earlier backup, or one from a different member."
+		e.Next = checkBackup
 	}
 	return e
 }

@@ -37,7 +37,7 @@ func (j *judge) checkIdentity() {
 			j.findings.pass(CheckIdentity, m.Name, 1)
 		}
 		switch {
-		case j.backupFromSameCluster(), id.Rejoined: // old IDs are expected
+		case j.backupFromSameCluster(), id.Rejoined, j.reusesID(): // old IDs are expected
 		case id.Fresh:
 			j.checkNewIDs(m)
 		default:

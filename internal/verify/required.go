@@ -29,6 +29,7 @@ const (
 	QuorumKept        Waiver = "quorum-kept"
 	ClusterKept       Waiver = "cluster-kept"
 	NoOldData         Waiver = "no-old-data"
+	ReusedID          Waiver = "reused-id"
 	SingleMember      Waiver = "single-member"
 	KeysDeleted       Waiver = "keys-deleted"
 	TooLarge          Waiver = "too-large"
@@ -60,6 +61,7 @@ func (w Waiver) Text() string {
 		QuorumKept:        "the test does not require quorum loss",
 		ClusterKept:       "the recovery method keeps the old cluster",
 		NoOldData:         "no old member still has its data",
+		ReusedID:          "your restore reused a cluster ID, so nothing rejects an old member",
 		SingleMember:      "the only member of a cluster has quorum by itself",
 		KeysDeleted:       "keys were deleted after the restore",
 		TooLarge:          "the database is too large",

@@ -20,6 +20,8 @@ type Scenario struct {
 	LeftUnrestored bool `json:"leftUnrestored,omitempty"`
 	// AddressGiven is set if a Go test with the workload has asked how to reach a member. It serves only to explain a failure.
 	AddressGiven bool `json:"addressGiven,omitempty"`
+	// UsedOwnCode is set if a restore has involved the user's code. It serves only to explain a failure.
+	UsedOwnCode bool `json:"usedOwnCode,omitempty"`
 	// Trials has the results of the backup-tools steps.
 	Trials []Trial `json:"trials,omitempty"`
 	// Rollout is nil unless the scenario has changed the members' builds and reached its end.

@@ -22,3 +22,12 @@ func UpgradeFiles() fs.FS {
 	dir, _ := fs.Sub(upgradeFiles, "upgrade") // it fails only for an invalid name
 	return dir
 }
+
+//go:embed recovery/*.yaml
+var recoveryFiles embed.FS
+
+// RecoveryFiles returns a directory that contains only the scenario files for the user's backup and restore code (docs/own-recovery.md).
+func RecoveryFiles() fs.FS {
+	dir, _ := fs.Sub(recoveryFiles, "recovery") // it fails only for an invalid name
+	return dir
+}

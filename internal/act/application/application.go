@@ -9,6 +9,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/faults"
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/act/ownrecovery"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 	"github.com/etcd-drill/etcd-drill/recovery"
@@ -36,6 +37,8 @@ type Fixture[Outage any] interface {
 	Cluster
 	SetTitle(title string)
 	AdviseFlags()
+	UseBackup(code ownrecovery.Code[ownrecovery.BackupRequest]) error
+	UseRestore(code ownrecovery.Code[ownrecovery.RestoreRequest]) error
 	Endpoint(member string) (string, error)
 	Member(name string) (*harness.Member, error)
 	Report() report.Report

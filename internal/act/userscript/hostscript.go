@@ -25,14 +25,18 @@ const (
 	maxScripts = 100
 )
 
-// RefuseHostScripts returns an error wrapping ErrForRealHosts if the runbook or the backup command must not run on this machine. Each is a
-// resolved command line, or nil.
-func RefuseHostScripts(ctx context.Context, runbook, backupCommand []string) error {
-	if len(runbook) == 0 && len(backupCommand) == 0 {
+// RefuseHostScripts returns an error wrapping ErrForRealHosts if one of the commands must not run on this machine. Each is a resolved
+// command line, or nil.
+func RefuseHostScripts(ctx context.Context, runbook, backupCommand, restoreCommand []string) error {
+	if len(runbook)+len(backupCommand)+len(restoreCommand) == 0 {
 		return nil
 	}
 	members := node.FindInstalled(ctx, "/")
-	return cmp.Or(refuseHostScript("--runbook", runbook, members), refuseHostScript("--backup-command", backupCommand, members))
+	return cmp.Or(
+		refuseHostScript("--runbook", runbook, members),
+		refuseHostScript("--backup-command", backupCommand, members),
+		refuseHostScript("--restore-command", restoreCommand, members),
+	)
 }
 
 // OwnMemberWarning returns a warning if this machine has an etcd member of its own, and "" otherwise. subject is what is about to run.

@@ -16,9 +16,14 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 )
 
-// Script is a runbook or a backup command, with its environment.
+// Runner is a harness.Workplace or a *Host.
+type Runner interface {
+	RunProgram(ctx context.Context, command *exec.Cmd) error
+}
+
+// Script is a runbook, a backup command or a restore command, with its environment.
 type Script struct {
-	Site    harness.Workplace
+	Site    Runner
 	Command []string // the executable and its arguments
 	Env     []string
 	Dir     string // the working directory

@@ -103,6 +103,9 @@ func (x *extractor) run(tx *bolt.Tx) error {
 func (x *extractor) readHistory(tx *bolt.Tx) error {
 	return ledgerfile.Write(x.task.History, func(write func(ledger.Record) error) error {
 		return forEachRecord(tx, func(r rawRecord) error {
+			if len(r.kv.Key) == 0 && r.rev.Main > x.task.Source.RestorePoint { // the manifest describes the database before this bump
+				return nil
+			}
 			x.hash.scan(r)
 			v := x.versionOf(r)
 			x.versions.Add(v)

@@ -1,0 +1,153 @@
+package drill
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"time"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/act/ownrecovery"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+	"github.com/etcd-drill/etcd-drill/recovery"
+	"github.com/etcd-drill/etcd-drill/recovery/intake"
+	"github.com/etcd-drill/etcd-drill/recovery/offline"
+)
+
+// ownSaver takes a backup with the user's code.
+type ownSaver struct {
+	engine *engine
+	code   ownrecovery.Code[ownrecovery.BackupRequest]
+}
+
+// save encloses the user's backup, whose format is unknown, in two snapshots. They show what the backup must contain.
+func (s ownSaver) save(ctx context.Context, d *Drill, m *harness.Member) (backup namedBackup, err error) {
+	startedAt := time.Now()
+	request, err := s.newRequest(ctx, m, filepath.Join(string(d.folder), "store"))
+	if err != nil {
+		return backup, err
+	}
+	if backup.before, err = d.saveReference(ctx, m, "before.db"); err != nil {
+		return backup, err
+	}
+	if err := d.events.Emit(EventBackupCommand, "%s", s.code.Name); err != nil {
+		return backup, err
+	}
+	backup.code = s.code.Name
+	backup.source = recovery.Source{Path: request.Dir, Member: m.Name()}
+	backup.taken = verify.Taken{From: m.ID(), Name: m.Name(), At: startedAt}
+	calledAt := time.Now()
+	if err := s.code.Call(ctx, ownCodeTimeout(ctx, backup.before.SizeBytes), m.Etcd(), request); err != nil {
+		return backup, d.blameOwnCode(verify.BadBackup, s.code.Name+" failed to back up "+m.Name(), err)
+	}
+	took := time.Since(calledAt)
+	if backup.digest, err = ownrecovery.Digest(ctx, request.Dir); err != nil {
+		return backup, err
+	}
+	if backup.digest == "" {
+		return backup, verify.OwnCodeFailure(verify.BadBackup, s.code.Name+" reported success, but wrote no file to the backup's directory",
+			"Write the backup, or a file that says where it is, to the directory that the code is given ($DRILL_STORE).")
+	}
+	if backup.after, err = d.saveReference(ctx, m, "after.db"); err != nil {
+		return backup, err
+	}
+	backup.untimed = time.Since(startedAt) - took
+	return backup, d.events.Emit(EventFetched, "")
+}
+
+// newRequest creates the backup's directory, and makes the member reachable on loopback.
+func (s ownSaver) newRequest(ctx context.Context, m *harness.Member, dir string) (ownrecovery.BackupRequest, error) {
+	e := s.engine
+	d := e.drill
+	responding := e.only(append(e.state.Responding(), m.Name())) // the code may still be connected to the member of an earlier backup
+	urls, err := d.loopbackURLs(ctx, responding)
+	if err != nil {
+		return ownrecovery.BackupRequest{}, err
+	}
+	access, err := d.externalAccess()
+	config := clientv3.Config{Endpoints: []string{urls[slices.Index(namesOf(responding), m.Name())]}, TLS: access.TLS}
+	return ownrecovery.BackupRequest{Name: m.Name(), Member: config, Dir: dir}, errors.Join(err, os.MkdirAll(dir, 0o700))
+}
+
+// saveReference saves and checks a snapshot with etcd-drill's own client.
+func (d *Drill) saveReference(ctx context.Context, m *harness.Member, name string) (recovery.Source, error) {
+	path := filepath.Join(string(d.folder), name)
+	if err := saveSnapshot(ctx, m, path, func() error { return nil }); err != nil {
+		return recovery.Source{}, err
+	}
+	return offline.Check(ctx, d.opts.Worker, recovery.SavedSnapshot, path, offline.InPlace())
+}
+
+// readOwnBackup finds the database in a backup from the user's code, as a backup check does, and makes it the source of the recovery.
+func (e *engine) readOwnBackup(ctx context.Context) error {
+	h := e.history
+	d := h.drill
+	defer func(startedAt time.Time) { e.excludeFromRecovery(time.Since(startedAt)) }(time.Now())
+	dir := filepath.Join(d.run.WorkDir(), fmt.Sprintf("extracted-%d", d.history))
+	received, err := intake.Receive(ctx, intake.Offer{Path: h.backup.source.Path, Dir: dir, Worker: d.opts.Worker})
+	if err == nil {
+		h.recovery.Source, err = offline.Check(ctx, d.opts.Worker, received.Kind, received.Path, offline.InPlace())
+	}
+	switch {
+	case recovery.ProvedBad(err) && !errors.Is(err, recovery.ErrNotBackup):
+		return verify.OwnCodeFailure(verify.BadSource, fmt.Sprintf("the backup from %s is corrupt: %v", h.backup.code, err),
+			"Make the backup code report an error unless it has saved the whole snapshot.")
+	case err != nil:
+		return fmt.Errorf("etcdutl and a replay need a backup that `etcd-drill check` can read. Restore the backup from %s with "+
+			"--restore-command or UseRestore, and without a replay: %w", h.backup.code, err)
+	}
+	h.recovery.own = &verify.OwnCode{Backup: h.backup.code}
+	return e.compareWithBackup(ctx, verify.OwnResult{Grew: h.backup.hasGrown(ctx)})
+}
+
+// hasGrown reports whether the user's code has changed its backup since it was taken, for example by adding deltas.
+func (b namedBackup) hasGrown(ctx context.Context) bool {
+	if b.code == "" {
+		return false
+	}
+	digest, err := ownrecovery.Digest(ctx, b.source.Path)
+	return err == nil && digest != b.digest
+}
+
+// compareWithBackup compares the recovery's source, which the user's code has produced, with the data at the time of the backup. It
+// completes result, which has what the caller has observed.
+func (e *engine) compareWithBackup(ctx context.Context, result verify.OwnResult) (err error) {
+	h := e.history
+	d := h.drill
+	reader := ownrecovery.Reader{Worker: d.opts.Worker, DigestKey: d.digestKey}
+	if reader.Dir, err = os.MkdirTemp(d.run.WorkDir(), "compared-"); err != nil {
+		return err
+	}
+	defer os.RemoveAll(reader.Dir) //nolint:errcheck // it is in the work directory
+	reader.Worker.Scratch = reader.Dir
+	group, ctx := errgroup.WithContext(ctx)
+	read := func(into *verify.Database, source recovery.Source) {
+		group.Go(func() (err error) {
+			*into, err = reader.Read(ctx, source)
+			return err
+		})
+	}
+	read(&result.Before, h.backup.before)
+	read(&result.After, h.backup.after)
+	read(&result.Restored, h.recovery.Source)
+	if err := group.Wait(); err != nil {
+		return err
+	}
+	for _, name := range slices.Sorted(maps.Keys(e.backups)) {
+		if other := e.backups[name]; other.source.Path == h.backup.source.Path {
+			result.Name = strconv.Quote(name)
+		} else if other.source.Kind != recovery.DBCopy {
+			span := verify.Span{Name: strconv.Quote(name), From: other.before.RestorePoint, To: other.after.RestorePoint}
+			result.Others = append(result.Others, span)
+		}
+	}
+	return h.recovery.own.CompareWithBackup(result)
+}

@@ -1,0 +1,157 @@
+package drill
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"go.etcd.io/etcd/api/v3/version"
+
+	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/act/ownrecovery"
+	"github.com/etcd-drill/etcd-drill/internal/act/userscript"
+	"github.com/etcd-drill/etcd-drill/internal/scenario"
+	"github.com/etcd-drill/etcd-drill/internal/spec"
+	"github.com/etcd-drill/etcd-drill/internal/sys/exitcause"
+	"github.com/etcd-drill/etcd-drill/internal/sys/faultcommand"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+)
+
+// This file connects the user's backup and restore code to a scenario.
+
+// UseBackup makes later backup steps run a function.
+func (f *fixture) UseBackup(code ownrecovery.Code[ownrecovery.BackupRequest]) error {
+	f.steps.engine.saver = ownSaver{engine: f.steps.engine, code: code}
+	return checkOwnCodeRuntime(f.drill.opts.Runtime)
+}
+
+// UseRestore makes later restores run a function.
+func (f *fixture) UseRestore(code ownrecovery.Code[ownrecovery.RestoreRequest]) error {
+	f.steps.engine.restorer = ownRestorer{code: code}
+	return checkOwnCodeRuntime(f.drill.opts.Runtime)
+}
+
+func checkOwnCodeRuntime(runtime harness.Runtime) error {
+	if err := ownrecovery.CheckRuntime(runtime.Name()); err != nil {
+		return fmt.Errorf("%w: %w", ErrUsage, err)
+	}
+	return nil
+}
+
+// useCommands makes the engine run Spec.BackupCommand and Spec.RestoreCommand, if they are set.
+func (e *engine) useCommands() {
+	d := e.drill
+	if command := d.spec.BackupCommand; command != "" {
+		prepare := e.scriptPreparer(command, d.backupArgv, d.folder.BackupLog())
+		e.saver = ownSaver{engine: e, code: ownrecovery.Command[ownrecovery.BackupRequest](spec.CommandName(command), prepare)}
+	}
+	if command := d.spec.RestoreCommand; command != "" {
+		prepare := e.scriptPreparer(command, d.restoreArgv, d.folder.RestoreLog())
+		e.restorer = ownRestorer{code: ownrecovery.Command[ownrecovery.RestoreRequest](spec.CommandName(command), prepare)}
+	}
+}
+
+// scriptPreparer returns the argument of ownrecovery.Command for a command line and its parsed form.
+func (e *engine) scriptPreparer(commandLine string, argv []string, log string) func(context.Context, string) (userscript.Script, error) {
+	d := e.drill
+	d.scriptHost = cmp.Or(d.scriptHost, &userscript.Host{RunID: d.run.ID(), Guard: []string{d.opts.Embedded, faultcommand.Guard}})
+	credentials := d.credentials()
+	d.onClose(func() { _ = os.RemoveAll(credentials.Dir) }) // private keys are removed even if the data is kept
+	return func(ctx context.Context, etcd string) (userscript.Script, error) {
+		path, pathErr := e.scriptPath(ctx, etcd)
+		env, envErr := credentials.Write(d.places(), nil)
+		dir, dirErr := spec.WorkingDir(commandLine, d.run.WorkDir())
+		return userscript.Script{
+			Site:    d.scriptHost,
+			Command: argv,
+			Env:     append(env, "PATH="+strings.Join(path, string(os.PathListSeparator))),
+			Dir:     dir,
+			Log:     log,
+			Secrets: credentials.Secrets(),
+		}, errors.Join(pathErr, envErr, dirErr)
+	}
+}
+
+// scriptPath returns the parts of a command's PATH. It starts with the tools of the given build if the members are local processes. The
+// tools in an image cannot run here, so the embedded ones take their place.
+func (e *engine) scriptPath(ctx context.Context, etcd string) ([]string, error) {
+	d := e.drill
+	if site, isLocal := d.site.(harness.Workplace); isLocal {
+		dir, err := site.Programs(ctx, etcd)
+		return []string{dir, os.Getenv("PATH")}, err
+	}
+	dir := filepath.Join(d.run.WorkDir(), "tools")
+	build, err := d.opts.Runtime.Prepare(ctx, etcd)
+	err = errors.Join(err, os.MkdirAll(dir, 0o700))
+	for _, name := range []string{"etcd", "etcdctl", "etcdutl"} {
+		if linkErr := os.Symlink(d.opts.Embedded, filepath.Join(dir, name)); !errors.Is(linkErr, fs.ErrExist) {
+			err = errors.Join(err, linkErr)
+		}
+	}
+	if scenario.Minor(build.Version) == scenario.Minor(version.Version) {
+		return []string{dir, os.Getenv("PATH")}, err
+	}
+	e.noteOwnCode(fmt.Sprintf("the tools of etcd %s are in an image, so your commands got those in your PATH, or else those of etcd %s. "+
+		"With --runtime process, they get the members' own", build.Version, version.Version))
+	return []string{os.Getenv("PATH"), dir}, err
+}
+
+// noteOwnCode adds a warning to the report, unless it is there.
+func (e *engine) noteOwnCode(warning string) {
+	if !slices.Contains(e.ownCodeNotes, warning) {
+		e.ownCodeNotes = append(e.ownCodeNotes, warning)
+	}
+}
+
+// ownCodeWarnings says what a finished scenario has not shown about the user's code.
+func (e *engine) ownCodeWarnings() []string {
+	warnings := slices.Clone(e.ownCodeNotes)
+	if saver, ok := e.saver.(ownSaver); ok && e.finished && !e.hasRestored(func(o verify.OwnCode) bool { return o.Backup != "" }) {
+		warnings = append(warnings, saver.code.Name+" was not tested, because no step restored one of its backups")
+	}
+	if restorer, ok := e.restorer.(ownRestorer); ok && e.finished && !e.hasRestored(func(o verify.OwnCode) bool { return o.Restore != "" }) {
+		warnings = append(warnings, restorer.code.Name+" was not tested, because no step called it")
+	}
+	return warnings
+}
+
+// hasRestored reports whether a restore has involved the user's code in a way that matches.
+func (e *engine) hasRestored(matches func(verify.OwnCode) bool) bool {
+	return slices.ContainsFunc(e.histories, func(h *scenarioHistory) bool { return h.recovery.own != nil && matches(*h.recovery.own) })
+}
+
+// ownCodeTimeout returns the time limit for one call of the user's code: 2 minutes plus the time for a database of the given size at
+// minSaveRate, but at most half of the run's remaining time.
+func ownCodeTimeout(ctx context.Context, databaseBytes int64) time.Duration {
+	timeout := 2*time.Minute + time.Duration(databaseBytes/minSaveRate)*time.Second
+	if deadline, ok := ctx.Deadline(); ok {
+		timeout = min(timeout, time.Until(deadline)/2)
+	}
+	return timeout.Round(time.Second)
+}
+
+// blameOwnCode converts the error of a call to a failure of the scenario, if the code has caused it.
+func (d *Drill) blameOwnCode(kind verify.Kind, what string, err error) error {
+	if !errors.As(err, new(ownrecovery.CodeError)) {
+		return err
+	}
+	text := what + ": " + err.Error()
+	if d.root.Password != "" {
+		text = strings.ReplaceAll(text, d.root.Password, "[secret]")
+	}
+	if limit := exitcause.Limit(err.Error()); limit != "" {
+		return fmt.Errorf("this machine hit a resource limit (%s): %s", limit, text)
+	}
+	next := "Correct the code, and run the scenario again."
+	if d.backupArgv != nil || d.restoreArgv != nil {
+		next += " The commands' output is in the run directory, in backup.log and restore.log."
+	}
+	return verify.OwnCodeFailure(kind, text, next)
+}

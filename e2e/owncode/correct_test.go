@@ -1,0 +1,121 @@
+package owncode_test
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"os"
+	"path/filepath"
+	"testing"
+
+	. "github.com/onsi/gomega"
+	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/etcd-drill/etcd-drill/drill"
+	"github.com/etcd-drill/etcd-drill/drill/drilltest"
+	. "github.com/etcd-drill/etcd-drill/drill/matchers"
+	"github.com/etcd-drill/etcd-drill/faults"
+	"github.com/etcd-drill/etcd-drill/internal/sys/etcdtest"
+	"github.com/etcd-drill/etcd-drill/recovery"
+)
+
+func smallSpec(t *testing.T, members int) drill.Spec {
+	t.Helper()
+	etcdtest.SkipIfShort(t)
+	spec := drill.DefaultSpec()
+	spec.Members = members
+	spec.Keys = 100
+	spec.Workers = 4
+	return spec
+}
+
+func TestCompressedSnapshotWithOwnToken(t *testing.T) {
+	t.Parallel()
+	spec := smallSpec(t, 3)
+	spec.Auth = true
+	spec.SeparateWAL = true
+	etcd := drilltest.Start(t, spec)
+	etcd.UseBackup(saveCompressed)
+	etcd.UseRestore(restoreCompressed)
+	etcd.StartWorkload()
+	etcd.Inject(faults.Wipe(faults.Quorum))
+	etcd.Restore(etcd.Backup())
+
+	g := NewWithT(t)
+	g.Expect(etcd).To(And(HaveIntactKeyspace(), HaveFreshClusterID()))
+	plan := etcd.Finish().Plan
+	g.Expect(plan.RestoredBy).To(Equal("your restore function"))
+	g.Expect(plan.Commands).To(BeEmpty())
+}
+
+func TestSnapshotWithDeltas(t *testing.T) {
+	t.Parallel()
+	etcd := drilltest.Start(t, smallSpec(t, 3))
+	etcd.UseBackup(saveWithDeltas)
+	etcd.UseRestore(restoreThrough(applyDeltas))
+	etcd.StartWorkload()
+	backup := etcd.Backup()
+	etcd.Do("writes: 300")
+	etcd.Do("writes: pause")
+	etcd.Inject(faults.Kill(faults.Quorum))
+	etcd.RestoreWithoutBump(backup)
+
+	NewWithT(t).Expect(etcd.Finish().Verdict.Loss.Writes).To(BeNumerically("<", 150), "the snapshot alone lacks 300 writes")
+}
+
+func TestRestoreThatCompacts(t *testing.T) {
+	t.Parallel()
+	etcd := drilltest.Start(t, smallSpec(t, 1))
+	etcd.UseBackup(save)
+	etcd.UseRestore(restoreThrough(func(ctx context.Context, client *clientv3.Client, _ request) {
+		must(client.Compact(ctx, must(client.Get(ctx, "any")).Header.Revision, clientv3.WithCompactPhysical()))
+	}))
+	etcd.StartWorkload()
+	etcd.RestoreWithoutBump(etcd.Backup())
+	NewWithT(t).Expect(etcd).To(HaveIntactKeyspace())
+}
+
+func TestApplicationWithEitherHalf(t *testing.T) {
+	t.Parallel()
+	g := NewWithT(t)
+	etcd := drilltest.Start(t, smallSpec(t, 1))
+	client := must(clientv3.New(etcd.Config()))
+	defer client.Close() //nolint:errcheck // every request has completed
+	must(client.Put(t.Context(), "key", "saved"))
+	fromEtcdctl := etcd.Backup()
+	etcd.UseBackup(func(ctx context.Context, _ clientv3.Config, dir string) error {
+		return saveCompressed(ctx, etcd.Config(), dir)
+	})
+	etcd.Restore(etcd.Backup())
+
+	calls := 0
+	etcd.UseRestore(func(_ context.Context, r request) error {
+		calls++
+		return errors.Join(restoreFile(r.Backup, r), os.Remove(r.Backup))
+	})
+	must(client.Put(t.Context(), "key", "lost"))
+	etcd.Restore(fromEtcdctl)
+	g.Expect(must(client.Get(t.Context(), "key")).Kvs[0].Value).To(BeEquivalentTo("saved"))
+
+	etcd.Inject(faults.Stop(faults.All))
+	etcd.Restore(etcd.CopyDB())
+	g.Expect(calls).To(Equal(1))
+	g.Expect(must(json.Marshal(etcd.Finish()))).To(ContainSubstring("used etcdutl instead of your restore function"))
+}
+
+func TestRestoreAcceptsOnlyAnIdenticalCopy(t *testing.T) {
+	t.Parallel()
+	g := NewWithT(t)
+	etcd := drilltest.Start(failing{t}, smallSpec(t, 1))
+	etcd.StartWorkload()
+	original := etcd.Backup().Path
+	data := must(os.ReadFile(original))
+	downloaded := recovery.Source{Path: filepath.Join(t.TempDir(), "downloaded.db")}
+	g.Expect(os.Remove(original)).To(Succeed())
+
+	g.Expect(os.WriteFile(downloaded.Path, data[1:], 0o600)).To(Succeed())
+	g.Expect(failureOf(func() { etcd.Restore(downloaded) })).To(ContainSubstring("differs from every backup"))
+	g.Expect(os.WriteFile(downloaded.Path, data, 0o600)).To(Succeed())
+	etcd.Restore(downloaded)
+	g.Expect(etcd).To(HaveIntactKeyspace())
+}

@@ -1,0 +1,186 @@
+package owncode_test
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+
+	. "github.com/onsi/gomega"
+	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/etcd-drill/etcd-drill/drill/drilltest"
+	"github.com/etcd-drill/etcd-drill/internal/sys/etcdtest"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+)
+
+// TestMain removes the run directories, which a failed scenario keeps.
+func TestMain(m *testing.M) {
+	dir := must(os.MkdirTemp("", "owncode-"))
+	defer os.RemoveAll(dir) //nolint:errcheck // the tests are over
+	must(0, os.Setenv("TMPDIR", dir))
+	m.Run()
+}
+
+// failing turns a fatal error into a panic, which failureOf recovers.
+type failing struct{ testing.TB }
+
+func (failing) Fatal(args ...any) { panic(fmt.Sprint(args...)) }
+
+func failureOf(call func()) (message string) {
+	defer func() { message = fmt.Sprint(recover()) }()
+	call()
+	return ""
+}
+
+// mistake is a backup or restore function with a bug. The zero values are correct code, and one restore of one member.
+type mistake struct {
+	save    func(context.Context, clientv3.Config, string) error
+	restore func(context.Context, request) error
+	members int
+	auth    bool
+	steps   string
+	kind    verify.Kind
+	cause   string // is in the first eight lines
+}
+
+const (
+	restoreOnce  = "request: lease-attach; backup: a; restore: a"
+	restoreTwice = "backup: a; restore: a; backup: b; restore: b"
+	twoBackups   = "backup: a; writes: 20; backup: b; writes: 20; "
+)
+
+func mistakesOfIdentity() map[string]mistake {
+	return map[string]mistake{
+		"fixed token": {
+			restore: restoreChanged(func(r *request) { r.Token = "restored" }),
+			members: 2, steps: restoreTwice, kind: verify.StaleID, cause: "uses a fixed cluster token",
+		},
+		"each member alone": {
+			restore: restoreChanged(func(r *request) { r.InitialCluster = r.Name + "=" + r.PeerURL }),
+			members: 2, kind: verify.Split, cause: "restored each member alone",
+		},
+		"a token for each member": {
+			restore: restoreChanged(func(r *request) { r.Token = r.Name }),
+			members: 2, kind: verify.Split, cause: "into separate clusters",
+		},
+		"a fixed peer URL": {
+			restore: restoreChanged(func(r *request) { r.PeerURL, r.InitialCluster = "http://127.0.0.1:1", "m1=http://127.0.0.1:1" }),
+			kind:    verify.WrongID, cause: "gave m1 the peer URL",
+		},
+	}
+}
+
+func mistakesOfChoice() map[string]mistake {
+	var uploaded, cached, first, newest string
+	return map[string]mistake{
+		"different backups": {
+			save: func(ctx context.Context, member clientv3.Config, dir string) error {
+				first = cmp.Or(first, dir)
+				return save(ctx, member, dir)
+			},
+			restore: restoreChanged(func(r *request) { r.Backup = map[string]string{"m1": r.Backup, "m2": first}[r.Name] }),
+			members: 2, steps: twoBackups + "restore: b", kind: verify.Diverged, cause: "from different backups",
+		},
+		"stale upload": {
+			save: func(ctx context.Context, member clientv3.Config, dir string) error {
+				if uploaded != "" {
+					return os.Link(snapshotIn(uploaded), snapshotIn(dir))
+				}
+				uploaded = dir
+				return save(ctx, member, dir)
+			},
+			steps: twoBackups + "restore: b", kind: verify.Outdated, cause: "is stale",
+		},
+		"cached download": {
+			restore: restoreChanged(func(r *request) {
+				cached = cmp.Or(cached, r.Backup)
+				r.Backup = cached
+			}),
+			steps: restoreTwice, kind: verify.Outdated, cause: `like the backup "a"`,
+		},
+		"always the newest": {
+			save: func(ctx context.Context, member clientv3.Config, dir string) error {
+				newest = dir
+				return save(ctx, member, dir)
+			},
+			restore: restoreChanged(func(r *request) { r.Backup = newest }),
+			steps:   twoBackups + "restore: a", kind: verify.Foreign, cause: `like the backup "b"`,
+		},
+	}
+}
+
+func mistakesOfContent() map[string]mistake {
+	return map[string]mistake{
+		"dropped leases": {restore: restoreAndEdit(emptyBucket("lease")), kind: verify.Missing, cause: "lost or changed . lease|leases, with"},
+		"dropped users":  {restore: restoreAndEdit(emptyBucket("authUsers")), auth: true, kind: verify.Missing, cause: `changed \d+ users`},
+		"missing bump": {
+			restore: restoreChanged(func(r *request) { r.Bump = 0 }),
+			steps:   "backup: a; restore: {name: a, bump: 1000000}", kind: verify.Rewound, cause: "did not bump the revision",
+		},
+		"extra key": {
+			restore: restoreThrough(func(ctx context.Context, client *clientv3.Client, _ request) {
+				must(client.Put(ctx, "restored", "yes"))
+			}),
+			steps: "writes: pause; backup: a; restore: a", kind: verify.Phantom, cause: "the stored data differs",
+		},
+		"renumbered keys": {
+			restore: restoreThrough(func(ctx context.Context, client *clientv3.Client, _ request) {
+				for _, kv := range must(client.Delete(ctx, "", clientv3.WithPrefix(), clientv3.WithPrevKV())).PrevKvs {
+					must(client.Put(ctx, string(kv.Key), string(kv.Value), clientv3.WithLease(clientv3.LeaseID(kv.Lease))))
+				}
+			}),
+			kind: verify.NoEvidence, cause: "NO VERDICT.*other revisions",
+		},
+		"error": {
+			restore: func(context.Context, request) error { return errors.New("no such bucket") },
+			kind:    verify.NotRestored, cause: "failed to restore m1: no such bucket",
+		},
+		"partial directory": {
+			restore: func(ctx context.Context, r request) error {
+				return errors.Join(restore(ctx, r), os.RemoveAll(r.DataDir+"/member/wal"))
+			},
+			kind: verify.NotRestored, cause: "partial data directory for m1",
+		},
+		"no backup": {save: func(context.Context, clientv3.Config, string) error { return nil }, kind: verify.BadBackup, cause: "wrote no file"},
+	}
+}
+
+func TestMistakesAreNamed(t *testing.T) {
+	etcdtest.SkipIfShort(t)
+	t.Setenv("ETCD_DRILL_RUNTIME", "process") // the files are examined before any runtime gets them
+	for _, mistakes := range []map[string]mistake{mistakesOfIdentity(), mistakesOfChoice(), mistakesOfContent()} {
+		for name, m := range mistakes {
+			t.Run(name, m.test)
+		}
+	}
+}
+
+func (m mistake) test(t *testing.T) {
+	spec := smallSpec(t, max(m.members, 1))
+	spec.Auth = m.auth
+	etcd := drilltest.Start(failing{t}, spec)
+	if m.save == nil {
+		m.save = save
+	}
+	if m.restore == nil {
+		m.restore = restore
+	}
+	etcd.UseBackup(m.save)
+	etcd.UseRestore(m.restore)
+	etcd.StartWorkload()
+	message := failureOf(func() {
+		for step := range strings.SplitSeq(cmp.Or(m.steps, restoreOnce), "; ") {
+			etcd.Do(step)
+		}
+	})
+	t.Log(message)
+	lines := strings.Split(message, "\n")
+	g := NewWithT(t)
+	g.Expect(strings.Join(strings.Fields(strings.Join(lines[:min(len(lines), 8)], " ")), " ")).To(MatchRegexp(m.cause))
+	g.Expect(message).NotTo(Or(ContainSubstring("different etcd build"), ContainSubstring("hash check")))
+	g.Expect(etcd.Report().Verdict.Findings).To(ContainElement(HaveField("Kind", m.kind)))
+}

@@ -1,0 +1,125 @@
+// Package ownrecovery runs the user's backup and restore code in a scenario, and examines the files that it produces. The code is a Go
+// function or a command.
+package ownrecovery
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"time"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+)
+
+// BackupRequest is the input of the user's backup code.
+type BackupRequest struct {
+	Name   string          // of the member
+	Member clientv3.Config // reaches only that member
+	Dir    string          // an empty directory for this backup
+}
+
+// RestoreRequest is the input of the user's restore code for one member. drilltest.RestoreRequest documents the fields.
+type RestoreRequest struct {
+	Backup         string
+	DataDir        string
+	WALDir         string
+	Name           string
+	PeerURL        string
+	InitialCluster string
+	Token          string
+	Bump           uint64
+}
+
+// Request is the input of either kind of code.
+type Request interface {
+	BackupRequest | RestoreRequest
+	variables() []string
+}
+
+// Code is the user's backup code or restore code.
+type Code[R Request] struct {
+	// Name refers to the code in a sentence.
+	Name string
+	// Run calls the code. etcd is the member's build, in the form that Runtime.Prepare accepts.
+	Run func(ctx context.Context, etcd string, request R) error
+}
+
+// ErrNotRun marks an error of Code.Run for which the code is not to blame.
+var ErrNotRun = errors.New("could not be run")
+
+// CodeError is an error for which the user's code is to blame.
+type CodeError struct{ error }
+
+// returnGrace is how long code may take to return after its context has ended.
+const returnGrace = 5 * time.Second
+
+// Call runs the code, which may panic, exit its goroutine or never return. If the code succeeds in time, its context lasts as long as ctx,
+// so that it can leave work running.
+func (c Code[R]) Call(ctx context.Context, timeout time.Duration, etcd string, request R) (err error) {
+	codeCtx, cancel := context.WithCancelCause(ctx)
+	defer func() {
+		if err != nil {
+			cancel(err)
+		}
+	}()
+	returned := make(chan error, 1)
+	go func() {
+		result := errors.New("it ended the test") // t.Fatal exits the goroutine
+		defer func() {
+			if value := recover(); value != nil {
+				result = panicError(fmt.Sprintf("%T", value), fmt.Sprint(value))
+			}
+			returned <- result
+		}()
+		result = c.Run(codeCtx, etcd, request)
+	}()
+	select {
+	case err = <-returned:
+	case <-ctx.Done():
+		awaitReturn(returned)
+	case <-time.After(timeout):
+		err = fmt.Errorf("it did not finish within %s", timeout)
+		cancel(err)
+		awaitReturn(returned)
+	}
+	switch {
+	case ctx.Err() != nil:
+		return fmt.Errorf("%s was stopped: %w", c.Name, context.Cause(ctx))
+	case err == nil:
+		return nil
+	case errors.Is(err, ErrNotRun):
+		return fmt.Errorf("%s %w", c.Name, err)
+	}
+	return CodeError{error: err}
+}
+
+func awaitReturn(returned <-chan error) {
+	select {
+	case <-returned:
+	case <-time.After(returnGrace):
+	}
+}
+
+// panicError describes the value of a panic, from a deferred function. Ginkgo panics after it has recorded a failure, and reports that.
+func panicError(kind, value string) error {
+	if kind == "types.GinkgoError" {
+		return errors.New("an assertion failed")
+	}
+	for skip := 2; ; skip++ {
+		pc, file, line, found := runtime.Caller(skip)
+		if !found || !strings.HasPrefix(runtime.FuncForPC(pc).Name(), "runtime.") {
+			return fmt.Errorf("it panicked at %s:%d: %s", filepath.Base(file), line, value)
+		}
+	}
+}
+
+// CheckRuntime returns an error if the user's code cannot be tested on the named runtime.
+func CheckRuntime(name string) error {
+	if name == "kube" {
+		return errors.New("your backup and restore code cannot be tested with members on Kubernetes. Use the runtime process or docker")
+	}
+	return nil
+}

@@ -1,0 +1,42 @@
+package ownrecovery
+
+import (
+	"context"
+	"errors"
+	"runtime"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestCallBlamesCodeThatDoesNotReturnNormally(t *testing.T) {
+	for want, run := range map[string]func(ctx context.Context, released <-chan struct{}){
+		"it panicked at code_test.go": func(context.Context, <-chan struct{}) { panic("no bucket") },
+		"it ended the test":           func(context.Context, <-chan struct{}) { runtime.Goexit() },
+		"it did not finish":           func(ctx context.Context, _ <-chan struct{}) { <-ctx.Done() },
+		"it did not finish within 1m": func(_ context.Context, released <-chan struct{}) { <-released },
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			code := Code[RestoreRequest]{Run: func(ctx context.Context, _ string, _ RestoreRequest) error {
+				run(ctx, t.Context().Done())
+				return nil
+			}}
+			err := code.Call(t.Context(), time.Minute, "", RestoreRequest{})
+			if !errors.As(err, new(CodeError)) || !strings.HasPrefix(err.Error(), want) {
+				t.Errorf("got %v, want a CodeError that starts with %q", err, want)
+			}
+		})
+	}
+}
+
+func TestCallDoesNotBlameCodeThatWasInterrupted(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	code := Code[BackupRequest]{Run: func(ctx context.Context, _ string, _ BackupRequest) error {
+		cancel()
+		return ctx.Err()
+	}}
+	if err := code.Call(ctx, time.Hour, "", BackupRequest{}); !errors.Is(err, context.Canceled) || errors.As(err, new(CodeError)) {
+		t.Errorf("got %v, want only the cancellation", err)
+	}
+}

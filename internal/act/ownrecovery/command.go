@@ -1,0 +1,72 @@
+package ownrecovery
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"os"
+	"strconv"
+	"strings"
+
+	"github.com/etcd-drill/etcd-drill/internal/act/userscript"
+	"github.com/etcd-drill/etcd-drill/internal/sys/exitcause"
+)
+
+func (r BackupRequest) variables() []string {
+	return append(userscript.BypassProxy(r.Member.Endpoints...),
+		"DRILL_NAME="+r.Name,
+		"DRILL_ENDPOINTS="+strings.Join(r.Member.Endpoints, ","),
+		"DRILL_STORE="+r.Dir,
+	)
+}
+
+func (r RestoreRequest) variables() []string {
+	backup := "DRILL_BACKUP="
+	if info, err := os.Stat(r.Backup); err == nil && info.IsDir() {
+		backup = "DRILL_STORE="
+	}
+	return []string{
+		backup + r.Backup,
+		"DRILL_NAME=" + r.Name,
+		"DRILL_DATA_DIR=" + r.DataDir,
+		"DRILL_WAL_DIR=" + r.WALDir,
+		"DRILL_PEER_URL=" + r.PeerURL,
+		"DRILL_INITIAL_CLUSTER=" + r.InitialCluster,
+		"DRILL_TOKEN=" + r.Token,
+		"DRILL_BUMP=" + strconv.FormatUint(r.Bump, 10),
+	}
+}
+
+// Command returns code that runs a script with the request in its environment. prepare returns that script for a build of etcd.
+func Command[R Request](name string, prepare func(ctx context.Context, etcd string) (userscript.Script, error)) Code[R] {
+	return Code[R]{Name: name, Run: func(ctx context.Context, etcd string, request R) error {
+		script, err := prepare(ctx, etcd)
+		if err != nil {
+			return fmt.Errorf("%w: %w", ErrNotRun, err)
+		}
+		script.Env = append(script.Env, request.variables()...)
+		return runScript(ctx, script)
+	}}
+}
+
+// runScript returns an error with the script's last output unless it exits with code 0.
+func runScript(ctx context.Context, script userscript.Script) error {
+	earlier, _ := os.ReadFile(script.Log) // the first call creates the log
+	code, err := script.Run(ctx)
+	if err != nil {
+		return fmt.Errorf("%w: %w", ErrNotRun, err)
+	}
+	if code == 0 {
+		return nil
+	}
+	if limit := exitcause.LimitInLog(script.Log); limit != "" {
+		return fmt.Errorf("%w, because it hit a resource limit on this machine: %s", ErrNotRun, limit)
+	}
+	log, _ := os.ReadFile(script.Log) // the exit code suffices
+	const quotedLines = 2
+	lines := userscript.LastLines(bytes.TrimPrefix(log, earlier), quotedLines)
+	if last := strings.TrimSpace(strings.Join(lines, " | ")); last != "" {
+		return fmt.Errorf("exit code %d: %.400s", code, last)
+	}
+	return fmt.Errorf("exit code %d", code)
+}

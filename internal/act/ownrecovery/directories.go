@@ -1,0 +1,148 @@
+package ownrecovery
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/dustin/go-humanize/english"
+
+	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/harness/identity"
+	"github.com/etcd-drill/etcd-drill/internal/etcdfile/wal"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+	"github.com/etcd-drill/etcd-drill/recovery"
+	"github.com/etcd-drill/etcd-drill/recovery/offline"
+)
+
+// Directory is a data directory that the user's restore has filled.
+type Directory struct {
+	RestoreRequest
+	Member   identity.MemberID
+	Cluster  identity.ClusterID
+	Database recovery.Source
+}
+
+// databasePath and walPath are relative to a data directory.
+const (
+	databasePath = "member/snap/db"
+	walPath      = "member/wal"
+)
+
+const fillAllOrFirst = "Restore every member with the initial cluster that it is given, or only the first member as a cluster of one."
+
+// Examine returns the directories that the named code has filled for the requests: all of them, or only the first. If they would not form
+// one cluster at one revision, the error is a *verify.ViolationError.
+func Examine(ctx context.Context, worker offline.Worker, code string, requests []RestoreRequest) (filled []Directory, _ error) {
+	var empty []string
+	for _, request := range requests {
+		if entries, _ := os.ReadDir(request.DataDir); len(entries) == 0 { // it need not exist
+			empty = append(empty, request.Name)
+			continue
+		}
+		dir, err := examine(ctx, worker, code, request)
+		if err != nil {
+			return nil, err
+		}
+		filled = append(filled, dir)
+	}
+	if isOnlyFirst := len(filled) == 1 && filled[0].Name == requests[0].Name; len(empty) > 0 && !isOnlyFirst {
+		text := fmt.Sprintf("%s reported success, but put nothing in the data directory of %s", code, english.WordSeries(empty, "and"))
+		return nil, verify.OwnCodeFailure(verify.NotRestored, text, fillAllOrFirst)
+	}
+	return filled, cmp.Or(checkOneCluster(code, filled), checkOneRevision(code, filled))
+}
+
+func examine(ctx context.Context, worker offline.Worker, code string, request RestoreRequest) (dir Directory, err error) {
+	dir.RestoreRequest = request
+	partial := func(problem string) error {
+		text := fmt.Sprintf("%s reported success, but left a partial data directory for %s: %s", code, request.Name, problem)
+		return verify.OwnCodeFailure(verify.NotRestored, text,
+			"Fill the data directory, and the WAL directory if there is one, as `etcdutl snapshot restore` does. Report every error.")
+	}
+	database := filepath.Join(request.DataDir, databasePath)
+	if _, err := os.Stat(database); errors.Is(err, fs.ErrNotExist) {
+		return dir, partial(databasePath + " is missing")
+	}
+	if files, _ := wal.Files(dir.walDir()); len(files) > 0 { // the directory need not exist
+		dir.Member, dir.Cluster = wal.Owner(filepath.Join(dir.walDir(), files[0]))
+	}
+	switch {
+	case dir.Member == 0 && request.WALDir != "":
+		return dir, partial("its separate WAL directory has no WAL")
+	case dir.Member == 0:
+		return dir, partial(walPath + " has no WAL")
+	}
+	dir.Database, err = offline.Examine(ctx, worker, database)
+	if invalid, ok := errors.AsType[*recovery.SourceError](err); ok && !errors.Is(err, recovery.ErrUnreadable) {
+		return dir, partial(fmt.Sprintf("%s is not a valid database (%v)", databasePath, invalid.Fault))
+	}
+	for _, listed := range dir.Database.Members {
+		if listed.ID == dir.Member && !slices.Equal(listed.PeerURLs, []string{request.PeerURL}) {
+			text := fmt.Sprintf("%s gave %s the peer URL %s instead of %s", code, request.Name, strings.Join(listed.PeerURLs, ","), request.PeerURL)
+			return dir, verify.OwnCodeFailure(verify.WrongID, text, "Restore each member with the name and the peer URL that it is given.")
+		}
+	}
+	return dir, err
+}
+
+func (d Directory) walDir() string { return cmp.Or(d.WALDir, filepath.Join(d.DataDir, walPath)) }
+
+// checkOneCluster checks that the directories, and no others, make up a cluster. etcd derives its ID from the IDs of its first members.
+func checkOneCluster(code string, filled []Directory) error {
+	var members []identity.MemberID
+	var names, clusters []string
+	isEachAlone := true
+	for _, dir := range filled {
+		members = append(members, dir.Member)
+		names = append(names, dir.Name)
+		clusters = append(clusters, dir.Name+" is in "+dir.Cluster.String())
+		isEachAlone = isEachAlone && dir.Cluster == identity.ComputeClusterID([]identity.MemberID{dir.Member})
+	}
+	switch isSplit := slices.ContainsFunc(filled, func(dir Directory) bool { return dir.Cluster != filled[0].Cluster }); {
+	case isSplit && isEachAlone:
+		return verify.OwnCodeFailure(verify.Split, code+" restored each member alone, as a separate cluster of one", fillAllOrFirst)
+	case isSplit:
+		return verify.OwnCodeFailure(verify.Split, code+" restored the members into separate clusters: "+strings.Join(clusters, ", "),
+			"Use the same token and the same initial cluster for every member of one restore.")
+	case filled[0].Cluster != identity.ComputeClusterID(members):
+		text := fmt.Sprintf("%s restored %s with an initial cluster that has other members", code, english.WordSeries(names, "and"))
+		return verify.OwnCodeFailure(verify.WrongID, text, fillAllOrFirst)
+	}
+	return nil
+}
+
+func checkOneRevision(code string, filled []Directory) error {
+	first := filled[0]
+	for _, dir := range filled {
+		if dir.Database.RestorePoint != first.Database.RestorePoint {
+			text := fmt.Sprintf("%s restored the members from different backups or with different bumps: %s is at revision %d, but %s is at %d",
+				code, first.Name, first.Database.RestorePoint, dir.Name, dir.Database.RestorePoint)
+			return verify.OwnCodeFailure(verify.Diverged, text, "Restore every member from the same data, with the same bump.")
+		}
+	}
+	return nil
+}
+
+// CopyTo copies the directory to a member's disk, without the files that etcd has only preallocated.
+func (d Directory) CopyTo(ctx context.Context, disk harness.Disk) error {
+	copyTree := func(from, to string) error {
+		return walkFiles(from, func(name string) error {
+			if path.Ext(name) == ".tmp" {
+				return nil
+			}
+			return disk.Put(ctx, path.Join(to, name), filepath.Join(from, name))
+		})
+	}
+	if err := copyTree(d.DataDir, ""); err != nil || d.WALDir == "" {
+		return err
+	}
+	return copyTree(d.WALDir, harness.WALName)
+}

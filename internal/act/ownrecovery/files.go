@@ -1,0 +1,121 @@
+package ownrecovery
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"github.com/etcd-drill/etcd-drill/internal/artifacts"
+	"github.com/etcd-drill/etcd-drill/internal/ledger"
+	"github.com/etcd-drill/etcd-drill/internal/ledger/ledgerfile"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+	"github.com/etcd-drill/etcd-drill/recovery"
+	"github.com/etcd-drill/etcd-drill/recovery/offline"
+)
+
+// Digest returns the SHA-256 of a file, or a digest of the names and contents of a directory's files. It is empty if there is no file.
+func Digest(ctx context.Context, path string) (string, error) {
+	info, err := os.Stat(path)
+	if err != nil {
+		return "", err
+	}
+	if !info.IsDir() {
+		_, digest, err := recovery.Digest(ctx, path)
+		return digest, err
+	}
+	var list []byte
+	err = walkFiles(path, func(name string) error {
+		_, digest, err := recovery.Digest(ctx, filepath.Join(path, name))
+		list = fmt.Appendf(list, "%s %q\n", digest, name)
+		if errors.Is(err, fs.ErrNotExist) { // a background process has renamed the file
+			return nil
+		}
+		return err
+	})
+	if err != nil || list == nil {
+		return "", err
+	}
+	return fmt.Sprintf("%x", sha256.Sum256(list)), nil
+}
+
+// walkFiles calls visit with the relative name of each file below dir. It follows links to files, and skips sockets and pipes.
+func walkFiles(dir string, visit func(name string) error) error {
+	return fs.WalkDir(os.DirFS(dir), ".", func(name string, _ fs.DirEntry, err error) error {
+		if info, statErr := os.Stat(filepath.Join(dir, name)); err == nil && statErr == nil && info.Mode().IsRegular() {
+			return visit(name)
+		}
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil
+		}
+		return err
+	})
+}
+
+// Reader reads databases for verify.OwnResult.
+type Reader struct {
+	Worker    offline.Worker
+	DigestKey []byte
+	Dir       string // holds the files behind the streams; the caller removes it
+}
+
+// Read extracts the contents of a checked database.
+func (r Reader) Read(ctx context.Context, source recovery.Source) (verify.Database, error) {
+	dir, err := os.MkdirTemp(r.Dir, "contents-")
+	if err != nil {
+		return verify.Database{}, err
+	}
+	files := offline.Extraction{
+		DigestKey: r.DigestKey,
+		History:   filepath.Join(dir, "history"),
+		Keyspace:  filepath.Join(dir, "keyspace"),
+		Leases:    filepath.Join(dir, "leases"),
+		State:     filepath.Join(dir, "state"),
+	}
+	if _, err := offline.Extract(ctx, r.Worker, source, files); err != nil {
+		return verify.Database{}, err
+	}
+	var state ledger.State
+	err = artifacts.ReadJSON(files.State, &state)
+	return verify.Database{
+		Revision:  source.RestorePoint,
+		Compacted: source.Compacted,
+		Keys:      ledgerfile.Read[ledger.KeyValue](files.Keyspace),
+		Leases:    ledgerfile.Read[ledger.Lease](files.Leases),
+		Auth:      state.Auth,
+	}, err
+}
+
+// WithoutBump describes a restored database as it was before the restore bumped its revision, and returns that bump, or 0. backup is a
+// snapshot from the start of the backup. A bump marks the history as compacted, so only the keys remain to be compared.
+func WithoutBump(restored, backup recovery.Source) (_ recovery.Source, bump uint64) {
+	if restored.BumpedTo != restored.LastRecord || restored.BumpedTo == backup.BumpedTo || restored.BumpedTo == 0 {
+		return restored, 0
+	}
+	restored.LastRecord = restored.BumpedFrom
+	restored.RestorePoint = max(restored.BumpedFrom, 1)
+	if restored.LastRecord == backup.LastRecord { // a compaction may have removed the last revisions, if they only deleted keys
+		restored.RestorePoint = backup.RestorePoint
+	}
+	restored.Compacted = restored.RestorePoint
+	return restored, uint64(restored.BumpedTo - restored.LastRecord)
+}
+
+// CopyFile copies a file to a new one that only the current user can read.
+func CopyFile(from, to string) error {
+	source, err := os.Open(from)
+	if err != nil {
+		return err
+	}
+	defer source.Close() //nolint:errcheck // read-only
+	target, err := os.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return err
+	}
+	_, err = io.Copy(target, source)
+	return errors.Join(err, target.Close())
+}
