@@ -5,7 +5,6 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
@@ -21,10 +20,9 @@ import (
 type appClients struct {
 	drill       *Drill
 	relay       *application.Relay
-	endpoints   []string          // of the original members
-	variables   map[string]string // a script's environment, with the paths of the TLS files; nil until they are written
-	admittedAt  time.Time         // when the application could reach the cluster again
-	gaveAddress bool              // a test has asked how to reach a member
+	endpoints   []string  // of the original members
+	admittedAt  time.Time // when the application could reach the cluster again
+	gaveAddress bool      // a test has asked how to reach a member
 
 	before *verify.KeyReading // just before the last fault; nil if there has been none since the last recovery
 	last   *verify.KeyReading // the latest reading; nil if there has been none since a recovery that may lose writes
@@ -56,7 +54,6 @@ func (d *Drill) startBehindRelay(ctx context.Context) (*appClients, *harness.Clu
 	for _, name := range layout.Names() {
 		a.endpoints = append(a.endpoints, d.clientURLs[name])
 	}
-	d.policy.ownWorkload = true
 	cluster, err := d.Start(ctx)
 	if err != nil {
 		return nil, nil, err
@@ -114,18 +111,9 @@ func (a *appClients) CertificateFiles() (ca, cert, key string, err error) {
 	if a.drill.security == nil {
 		return "", "", "", fmt.Errorf("%w: the cluster does not use TLS. Set Spec.TLS", ErrUsage)
 	}
-	if a.variables == nil {
-		settings, err := a.drill.settingsFor(nil)
-		if err != nil {
-			return "", "", "", err
-		}
-		a.variables = map[string]string{}
-		for _, variable := range settings.Environment {
-			name, value, _ := strings.Cut(variable, "=")
-			a.variables[name] = value
-		}
-	}
-	return a.variables["ETCDCTL_CACERT"], a.variables["ETCDCTL_CERT"], a.variables["ETCDCTL_KEY"], nil
+	_, err = a.drill.clientVariables()
+	ca, cert, key = a.drill.credentials().ClientFiles()
+	return ca, cert, key, err
 }
 
 // Disconnect holds the application's requests to exactly the named members. It implements the steps disconnect and

@@ -34,8 +34,9 @@ type backupCheck struct {
 	comparisonCluster *external.Cluster // the cluster to compare the backup with (UserBackup.Against)
 	restoredCluster   *external.Cluster // the cluster that the user restored from the backup (UserBackup.Restored)
 
-	difference *report.Difference // the changes in the UserBackup.Against cluster since the backup
-	apiServer  *report.APIServer  // nil unless the backup was read through a kube-apiserver
+	foundMembers int                // the voting members of restoredCluster, or 0
+	difference   *report.Difference // the changes in the UserBackup.Against cluster since the backup
+	apiServer    *report.APIServer  // nil unless the backup was read through a kube-apiserver
 }
 
 func (c *backupCheck) run(ctx context.Context) error {
@@ -60,7 +61,7 @@ func (c *backupCheck) run(ctx context.Context) error {
 	c.runUserCheck(ctx)
 	// The crash test kills and restarts the members under load, so the drill must have started them. It also reads all their data again,
 	// which takes too long for a large backup.
-	if c.recovery.runbook != nil || c.skipsHistory() || spec.IsForBenchmark(c.drill.spec.UserBackup) {
+	if c.recovery.external != nil || c.skipsHistory() || spec.IsForBenchmark(c.drill.spec.UserBackup) {
 		return nil
 	}
 	return c.runCrashTest(ctx, userData)

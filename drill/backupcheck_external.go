@@ -12,13 +12,12 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/fetch"
 )
 
-// inspectRestored describes a cluster that the user has restored from the backup, and sets Spec.Members to its size. It does not modify the
-// cluster.
+// inspectRestored describes a cluster that the user has restored from the backup. It does not modify the cluster.
 func (c *backupCheck) inspectRestored(ctx context.Context) error {
 	d := c.drill
 	rec := &c.recovery
 	inspected, err := external.InspectRestored(ctx, *d.spec.UserBackup.Restored, c.source)
-	rec.runbook = inspected.Recovery
+	rec.external = inspected.Recovery
 	rec.Source = c.source
 	if err != nil {
 		return err
@@ -44,8 +43,8 @@ func (c *backupCheck) inspectRestored(ctx context.Context) error {
 	}
 	rec.Plan = plan
 	rec.Source = plan.Source
-	rec.runbook.Size = c.expectedSize()
-	d.spec.Members = listedVoters(inspected)
+	rec.external.Size = c.expectedSize()
+	c.foundMembers = listedVoters(inspected)
 	return d.events.Emit(EventPlanned, "by an external restore")
 }
 
@@ -104,8 +103,8 @@ func (c *backupCheck) compareRunningClusters(ctx context.Context) (err error) {
 		if err != nil {
 			return err
 		}
-		c.recovery.runbook.Deleted = changes.Deleted
-		c.recovery.runbook.Left = c.source.Keys - changes.Deleted
+		c.recovery.external.Deleted = changes.Deleted
+		c.recovery.external.Left = c.source.Keys - changes.Deleted
 	}
 	return nil
 }

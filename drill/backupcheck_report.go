@@ -1,6 +1,7 @@
 package drill
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
@@ -15,6 +16,7 @@ func (c *backupCheck) report(runErr error) Report {
 	if !c.fetchStarted {
 		return c.finishReport(out, runErr)
 	}
+	out.Title = c.specAsFound().Title()
 	out.APIServer = c.apiServer
 	out.Digests = c.digests
 	out.Backup = c.backupReport(out.Spec.BumpRevision)
@@ -23,7 +25,7 @@ func (c *backupCheck) report(runErr error) Report {
 	}
 	out.RTO = c.recoveryTime()
 	out.Spec = report.Spec{
-		Members:      d.spec.Members,
+		Members:      c.specAsFound().Members,
 		Source:       string(c.source.Kind),
 		Route:        string(d.spec.RouteOrDefault()),
 		BumpRevision: out.Spec.BumpRevision,
@@ -31,10 +33,17 @@ func (c *backupCheck) report(runErr error) Report {
 	}
 	out.Phases = append(d.events.Durations(artifacts.BackupPhases()), out.Phases...)
 	if b := d.spec.UserBackup; b.Living == nil && b.Input == nil && out.Backup.RestorePoint != 0 {
-		out.Title = spec.FileTitle(d.spec, report.DescribeFile(out))
+		out.Title = spec.FileTitle(c.specAsFound(), report.DescribeFile(out))
 		out.TellAge(d.opts.Goals.RPO != nil)
 	}
 	return c.finishReport(out, runErr)
+}
+
+// specAsFound returns the spec with the size of a cluster that the user has restored.
+func (c *backupCheck) specAsFound() Spec {
+	s := c.drill.spec
+	s.Members = cmp.Or(c.foundMembers, s.Members)
+	return s
 }
 
 func (c *backupCheck) recoveryTime() report.RTO {
@@ -84,7 +93,7 @@ func (c *backupCheck) backupReport(bump uint64) *report.Backup {
 		out.AgeSource = string(since.Source)
 	}
 	if !d.events.At(EventPlanned).IsZero() { // otherwise nothing was restored
-		out.NotCarried = spec.NotRestored(c.source, c.contents, d.spec.Members, c.origin.RevisionsAfter(c.source.RestorePoint))
+		out.NotCarried = spec.NotRestored(c.source, c.contents, c.specAsFound().Members, c.origin.RevisionsAfter(c.source.RestorePoint))
 	}
 	if c.contents.Kubernetes != nil {
 		var revisionsAhead int64
@@ -101,7 +110,7 @@ func (c *backupCheck) backupReport(bump uint64) *report.Backup {
 func (c *backupCheck) extraSteps() []report.ExtraStep {
 	switch {
 	case c.drill.spec.UserBackup.Restored != nil:
-		inspected := c.recovery.runbook // nil if the check ended before the cluster was inspected
+		inspected := c.recovery.external // nil if the check ended before the cluster was inspected
 		return spec.RemainingManualSteps(c.source, inspected != nil && len(inspected.Alarms) > 0)
 	case c.origin != nil:
 		return spec.RemainingManualSteps(c.source, true)

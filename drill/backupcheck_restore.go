@@ -194,7 +194,7 @@ func (c *backupCheck) restoreWithRunbook(ctx context.Context) error {
 	if err := runner.run(ctx); err != nil {
 		return c.checkUnfinished(err, rec.Source.MemberIDs(), nil)
 	}
-	rec.runbook.Size = c.expectedSize()
+	rec.external.Size = c.expectedSize()
 	if err := runner.inferPlan(ctx, []recovery.Source{rec.Source}, layout); err != nil {
 		return err
 	}

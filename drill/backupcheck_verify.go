@@ -23,7 +23,7 @@ func (c *backupCheck) verifyData(ctx context.Context) (_ verify.Verdict, err err
 	rec := c.recovery
 	evidence := rec.evidence(d.required, c.identity())
 	evidence.Witness = verify.BySource
-	if rec.runbook != nil {
+	if rec.external != nil {
 		evidence.Roster = nil // an external restore chooses its own members
 	}
 	if c.skipsHistory() {
@@ -68,7 +68,7 @@ func (c *backupCheck) verifyData(ctx context.Context) (_ verify.Verdict, err err
 // identity returns the planned IDs together with the IDs in the backup, which must not reappear.
 func (c *backupCheck) identity() verify.Identity {
 	ids := c.recovery.plannedIdentity()
-	ids.Unplanned = c.recovery.runbook != nil
+	ids.Unplanned = c.recovery.external != nil
 	ids.OldMembers = c.recovery.Plan.Source.MemberIDs()
 	if c.origin != nil {
 		ids.OldCluster = c.origin.From.Cluster

@@ -22,11 +22,10 @@ func (d *Drill) StartForApplication(ctx context.Context) (application.Cluster, e
 	}
 	d.required = requiredForApplicationTest()
 	steps := &scenarioRun{runState: runState{drill: d}, engine: newEngine(d, nil), inGo: true}
-	steps.engine.clients = applicationClients{engine: steps.engine, app: clients}
 	return &fixture{appClients: clients, steps: steps, first: cluster}, nil
 }
 
-// StartWorkload replaces the application with the workload, and returns when that has made the given number of writes.
+// StartWorkload chooses the workload as the clients, and returns when it has made the given number of writes.
 func (f *fixture) StartWorkload(ctx context.Context, keys int) error {
 	d := f.drill
 	e := f.steps.engine
@@ -50,14 +49,12 @@ func (f *fixture) StartWorkload(ctx context.Context, keys int) error {
 	}
 	d.requested = spec.WithWorkload(d.requested)
 	d.joiners = spec.LikelySuccessors(d.spec)
-	d.policy.ownWorkload = false
 	d.required = spec.Required(spec.Scenario, d.spec, false)
-	e.clients = workloadClients{engine: e}
 	f.hasWorkload = true
 	return e.adopt(ctx, f.first)
 }
 
-// begin opens the application's first history, unless StartWorkload or an earlier step has opened one.
+// begin chooses the application as the clients and opens the first history, unless StartWorkload or an earlier step has opened one.
 func (f *fixture) begin(ctx context.Context) error {
 	e := f.steps.engine
 	if e.original != nil {
@@ -66,5 +63,7 @@ func (f *fixture) begin(ctx context.Context) error {
 	if err := f.checkRuntime(); err != nil {
 		return fmt.Errorf("%w, or call StartWorkload first", err)
 	}
+	f.drill.policy.ownWorkload = true
+	e.clients = applicationClients{engine: e, app: f.appClients}
 	return e.adopt(ctx, f.first)
 }

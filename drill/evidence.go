@@ -180,8 +180,8 @@ func (d *Drill) restoreReading(r Recovery) reading {
 // readAt returns the revision at which the restored members are read.
 func (r Recovery) readAt() collect.ReadPoint {
 	at := collect.ReadPointAfterRestore(r.Plan)
-	if r.runbook != nil {
-		at = at.AfterCompaction(r.runbook.CompactedTo)
+	if r.external != nil {
+		at = at.AfterCompaction(r.external.CompactedTo)
 	}
 	return at
 }
@@ -189,9 +189,9 @@ func (r Recovery) readAt() collect.ReadPoint {
 // readStates adds the restored members' leases and users to the evidence, and records their versions. Leases and users are not compared if
 // other clients have used the cluster or keys were deleted since the restore.
 func (d *Drill) readStates(ctx context.Context, r Recovery, evidence *verify.Evidence) {
-	if r.runbook != nil && (r.runbook.ReadOnly || r.runbook.Deleted != 0) {
+	if r.external != nil && (r.external.ReadOnly || r.external.Deleted != 0) {
 		evidence.Source.State = nil
-		if r.runbook.Deleted != 0 {
+		if r.external.Deleted != 0 {
 			evidence.Required = evidence.Required.Waive(verify.KeysDeleted, verify.CheckState, verify.CheckMemberList)
 		}
 	} else {
@@ -211,7 +211,7 @@ func (r Recovery) evidence(required verify.Required, ids verify.Identity) verify
 		Identity: ids,
 		Disarmed: r.Restored.Disarmed,
 		Source:   collect.SourceOf(r.Plan),
-		Runbook:  r.runbook,
+		Runbook:  r.external,
 		Use:      r.probes,
 		OwnCode:  r.own,
 	}
@@ -255,7 +255,7 @@ func (r Recovery) identityAfterOutage() verify.Identity {
 	ids.Unplanned = r.Plan.Layout.Token == "" || r.isRestoredByOwnCode()
 	ids.OldCluster = r.Down.Cluster.ID()
 	ids.OldMembers = append(collect.MemberIDs(r.Down.Cluster), r.firstRestore...)
-	ids.Rejoined = r.runbook != nil && r.Restored.Size() > 1 && ids.HasOneOf(collect.MemberIDs(r.Restored.Cluster))
+	ids.Rejoined = r.external != nil && r.Restored.Size() > 1 && ids.HasOneOf(collect.MemberIDs(r.Restored.Cluster))
 	return ids
 }
 

@@ -30,7 +30,7 @@ func TestOneMemberMayKeepItsID(t *testing.T) {
 		r := Recovery{
 			Down:     &Down{Cluster: cluster(1, 2, 3)},
 			Restored: &RestoredCluster{Cluster: c.restored},
-			runbook:  &verify.ExternalRecovery{},
+			external: &verify.ExternalRecovery{},
 		}
 		if got := r.identityAfterOutage().Rejoined; got != c.want {
 			t.Errorf("%v: got Rejoined %t, want %t", c.restored.Members(), got, c.want)

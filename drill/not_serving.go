@@ -36,7 +36,7 @@ func (r Recovery) notServingIncident(ctx context.Context, reason error) verify.I
 		Text:         observed,
 		Findings:     []verify.Finding{finding},
 		RestorePoint: r.Source.RestorePoint,
-		Recovery:     r.runbook,
+		Recovery:     r.external,
 	}
 }
 
@@ -52,7 +52,7 @@ func (r Recovery) describeClusterID(foreign *harness.ForeignAnswerError) (verify
 	case r.Down != nil && foreign.From == r.Down.Cluster.ID():
 		return verify.StaleID, fmt.Sprintf("the restored members have the old cluster ID %s instead of the planned ID %s. "+
 			"The restore ignored --initial-cluster-token, so a member of the old cluster could rejoin", foreign.From, r.Plan.ClusterID)
-	case r.runbook == nil && foreign.AskedCluster == r.Plan.ClusterID && r.Plan.Route.NeedsSource():
+	case r.external == nil && foreign.AskedCluster == r.Plan.ClusterID && r.Plan.Route.NeedsSource():
 		return verify.WrongID, fmt.Sprintf("the restored members have the cluster ID %s, but the --initial-cluster-token and --initial-cluster "+
 			"that etcdutl was given result in the ID %s", foreign.From, foreign.AskedCluster)
 	}

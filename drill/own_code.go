@@ -62,11 +62,9 @@ func (e *engine) useCommands() {
 func (e *engine) scriptPreparer(commandLine string, argv []string, log string) func(context.Context, string) (userscript.Script, error) {
 	d := e.drill
 	d.scriptHost = cmp.Or(d.scriptHost, &userscript.Host{RunID: d.run.ID(), Guard: []string{d.opts.Embedded, faultcommand.Guard}})
-	credentials := d.credentials()
-	d.onClose(func() { _ = os.RemoveAll(credentials.Dir) }) // private keys are removed even if the data is kept
 	return func(ctx context.Context, etcd string) (userscript.Script, error) {
 		path, pathErr := e.scriptPath(ctx, etcd)
-		env, envErr := credentials.Write(d.places(), nil)
+		env, envErr := d.clientVariables()
 		dir, dirErr := spec.WorkingDir(commandLine, d.run.WorkDir())
 		return userscript.Script{
 			Site:    d.scriptHost,
@@ -74,7 +72,7 @@ func (e *engine) scriptPreparer(commandLine string, argv []string, log string) f
 			Env:     append(env, "PATH="+strings.Join(path, string(os.PathListSeparator))),
 			Dir:     dir,
 			Log:     log,
-			Secrets: credentials.Secrets(),
+			Secrets: d.credentials().Secrets(),
 		}, errors.Join(pathErr, envErr, dirErr)
 	}
 }

@@ -26,7 +26,7 @@ type runbookRunner struct {
 	drill    *Drill
 	handover Handover
 	recovery *Recovery
-	result   *verify.ExternalRecovery // the same as recovery.runbook
+	result   *verify.ExternalRecovery // the same as recovery.external
 	notes    []string                 // warnings that apply whatever the runbook does
 	first    readiness.FirstWrite     // of the latest run
 	members  memberWatch
@@ -35,7 +35,7 @@ type runbookRunner struct {
 }
 
 func newRunbookRunner(d *Drill, rec *Recovery, handover Handover) *runbookRunner {
-	rec.runbook = &verify.ExternalRecovery{
+	rec.external = &verify.ExternalRecovery{
 		Program: spec.CommandName(d.spec.Runbook),
 		People:  d.spec.Runbook == ByPeople,
 	}
@@ -47,7 +47,7 @@ func newRunbookRunner(d *Drill, rec *Recovery, handover Handover) *runbookRunner
 		drill:        d,
 		handover:     handover,
 		recovery:     rec,
-		result:       rec.runbook,
+		result:       rec.external,
 		oldDatabases: oldDatabases,
 	}
 }
@@ -210,7 +210,7 @@ func (r *runbookRunner) execute(ctx context.Context, writable <-chan struct{}) (
 		d.grantAccess(r.handover)
 	}
 	if r.result.People {
-		return 0, r.playGame(ctx, append(script.Env, []string{r.drill.scriptMark()}...), writable)
+		return 0, r.playGame(ctx, append(script.Env, d.scriptMark()), writable)
 	}
 	script.Log = d.folder.RunbookLog()
 	script.Step = func(name string) { _ = d.events.Emit(EventStep, "%s", name) } // if the disk is full, a later write reports it

@@ -16,11 +16,11 @@ import (
 // restore, or if the cluster was rebuilt around a survivor.
 func (t *runbookTest) resumedVictims() (names []string) {
 	rec := t.recovery
-	if rec.runbook == nil || !rec.runbook.WentOn {
+	if rec.external == nil || !rec.external.WentOn {
 		return nil
 	}
 	oldIDs := collect.IDsByName(rec.Outage.cluster)
-	for _, m := range rec.runbook.Members {
+	for _, m := range rec.external.Members {
 		if slices.Contains(rec.Outage.Victims, m.Name) && m.Member == oldIDs[m.Name] {
 			names = append(names, m.Name)
 		}
@@ -33,7 +33,7 @@ func (t *runbookTest) resumedVictims() (names []string) {
 func (t *runbookTest) checkRejoined() error {
 	fault := t.recovery.Outage.Traits()
 	lostWALs := fault.Destroys && !fault.SparesWAL
-	if victims := t.resumedVictims(); lostWALs && len(victims) > 0 && !t.recovery.runbook.People {
+	if victims := t.resumedVictims(); lostWALs && len(victims) > 0 && !t.recovery.external.People {
 		return t.record(verify.RejoinedIncident(victims))
 	}
 	return nil

@@ -19,7 +19,7 @@ import (
 func (t *runbookTest) verifyData(ctx context.Context) (verify.Verdict, error) {
 	rec := &t.recovery
 	// A restore can repeat the old IDs, and the runbook's later requests can take its new Raft log beyond the end of the old one.
-	if verify.RecoveredPosition(rec.runbook.Members).Continues(t.positionBeforeFault()) && !t.runner.first.ProvesRestore() {
+	if verify.RecoveredPosition(rec.external.Members).Continues(t.positionBeforeFault()) && !t.runner.first.ProvesRestore() {
 		return t.verifyContinued(ctx)
 	}
 	newestFirst := append([]recovery.Source{rec.Source}, t.candidates...)
@@ -33,8 +33,8 @@ func (t *runbookTest) verifyData(ctx context.Context) (verify.Verdict, error) {
 // verifyContinued verifies a cluster that continued from its members' data, without a restore.
 func (t *runbookTest) verifyContinued(ctx context.Context) (verify.Verdict, error) {
 	rec := &t.recovery
-	rec.runbook.WentOn = true
-	rec.runbook.Warnings = slices.DeleteFunc(rec.runbook.Warnings, external.IsTokenWarning) // nothing was restored
+	rec.external.WentOn = true
+	rec.external.Warnings = slices.DeleteFunc(rec.external.Warnings, external.IsTokenWarning) // nothing was restored
 	rec.Plan.Route = recovery.RouteRestart
 	// New member IDs mean that the cluster was rebuilt around a survivor, as with --force-new-cluster.
 	if rec.Restored.Size() > 0 && len(collect.ContinuedIdentity(rec.Outage.cluster, rec.Restored.Cluster).PlannedMembers) > 0 {
@@ -51,7 +51,7 @@ func (t *runbookTest) verifyKnownBackup(ctx context.Context, newestFirst []recov
 	}
 	rec.Source = rec.Plan.Source
 	if newest := newestFirst[0]; newest.RestorePoint > rec.Source.RestorePoint {
-		rec.runbook.Better = &verify.BetterSource{
+		rec.external.Better = &verify.BetterSource{
 			Name:      "the old database of " + newest.Member,
 			Revisions: newest.RestorePoint - rec.Source.RestorePoint,
 		}
@@ -82,7 +82,7 @@ func (t *runbookTest) verifyUnknownBackup(ctx context.Context, newest recovery.S
 	rec.Plan = collect.ExternalPlan(cluster, t.layout)
 
 	read := reading{reader: d.reader(), cluster: cluster}
-	if read.at, err = collect.BeforeFirstWrite(ctx, cluster, rec.Restored.Canary, rec.runbook); err != nil {
+	if read.at, err = collect.BeforeFirstWrite(ctx, cluster, rec.Restored.Canary, rec.external); err != nil {
 		return verify.Verdict{}, fmt.Errorf("collect evidence: %w", err)
 	}
 	// A restore cannot contain more revisions than the old cluster had. If the cluster started at a higher revision and is compacted up to
@@ -104,7 +104,7 @@ func (t *runbookTest) verifyUnknownBackup(ctx context.Context, newest recovery.S
 	d.reader().States(collecting(ctx, "states"), cluster, evidence.Restored, d.events.At(EventHandedOver))
 	d.readVersions(ctx, cluster, "", &evidence)
 	if running := userscript.RunningCommands(ctx, d.scriptMark()); len(running) > 0 {
-		rec.runbook.Warnings = append(rec.runbook.Warnings,
+		rec.external.Warnings = append(rec.external.Warnings,
 			"your scripts left non-etcd processes running (etcd-drill stops them during cleanup): "+strings.Join(running, ", "))
 	}
 	origin, source, err := d.reader().Origin(collecting(ctx, "origin"), newest, collect.RestoredCluster{

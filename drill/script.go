@@ -11,6 +11,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/act/userscript"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
+	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
 // storeDir returns the directory to which the user's backup command writes its backups.
@@ -23,6 +24,17 @@ func (d *Drill) credentials() userscript.Credentials {
 		Root:     d.root,
 		Dir:      filepath.Join(d.run.WorkDir(), "certificates"),
 	}
+}
+
+// clientVariables returns the environment variables with a client's credentials. It writes the TLS files once, because a client may be
+// reading them.
+func (d *Drill) clientVariables() (_ []string, err error) {
+	if d.clientEnv == nil {
+		credentials := d.credentials()
+		d.onClose(func() { _ = os.RemoveAll(credentials.Dir) }) // private keys are removed even if the data is kept
+		d.clientEnv, err = credentials.Write(d.places(), nil)
+	}
+	return slices.Clone(d.clientEnv), err
 }
 
 // newHandover returns the description that a user's script receives: the backup and the members to recover. The layout lists those members.
@@ -120,13 +132,8 @@ func (d *Drill) externalAccess() (access harness.Access, err error) {
 	return access, err
 }
 
-// scriptMark returns the environment entry that identifies the processes of the user's scripts, or "" if the site cannot run scripts.
-func (d *Drill) scriptMark() string {
-	if site, ok := d.site.(harness.Workplace); ok {
-		return site.Environment()[0]
-	}
-	return ""
-}
+// scriptMark returns the environment entry that identifies the processes of the user's scripts.
+func (d *Drill) scriptMark() string { return subprocess.UserMark(d.run.ID()) }
 
 // grantAccess lets other users reach the handover's data directories until the drill is closed.
 func (d *Drill) grantAccess(handover Handover) {

@@ -6,7 +6,6 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"os"
 	"strings"
 	"time"
 
@@ -97,9 +96,7 @@ func (d *Drill) settingsFor(endpoints []string) (Recovered, error) {
 		return Recovered{}, err
 	}
 	recovered := Recovered{Endpoints: endpoints, TLS: access.TLS, Login: access.Login}
-	credentials := d.credentials()
-	d.onClose(func() { _ = os.RemoveAll(credentials.Dir) }) // private keys are removed even if the data is kept
-	recovered.Environment, err = credentials.Write(d.places(), nil)
+	recovered.Environment, err = d.clientVariables()
 	recovered.Environment = append(recovered.Environment, "ETCDCTL_ENDPOINTS="+strings.Join(recovered.Endpoints, ","))
 	recovered.Environment = append(recovered.Environment, userscript.BypassProxy(endpoints...)...)
 	return recovered, err

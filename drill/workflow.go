@@ -90,6 +90,7 @@ func policyFor(s Spec) policy {
 	return policy{
 		externalRecovery:  s.Runbook != "",
 		copyBackup:        s.Runbook != "" && s.BackupCommand == "",
+		ownWorkload:       s.App != nil,
 		untimed:           s.Interrupt != "",
 		discardData:       s.Interrupt.IsProcedure(),
 		compressEvidence:  s.UserBackup != nil && spec.SavedFrom(s.UserBackup) != nil,

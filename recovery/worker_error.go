@@ -49,8 +49,13 @@ func (e *WorkerError) Error() string {
 	return text
 }
 
-// Unwrap returns ErrWorkerDied and the cause.
-func (e *WorkerError) Unwrap() []error { return []error{ErrWorkerDied, e.Cause} }
+// Unwrap returns ErrWorkerDied and the cause, if there is one.
+func (e *WorkerError) Unwrap() []error {
+	if e.Cause == nil {
+		return []error{ErrWorkerDied}
+	}
+	return []error{ErrWorkerDied, e.Cause}
+}
 
 // BlamesFile reports whether the death was caused by the file that the worker read.
 func (e *WorkerError) BlamesFile() bool {

@@ -26,7 +26,7 @@ func nameByPath(proc *process.Process, args []string) string {
 	}
 	cwd, _ := proc.Cwd() // fails if the process has exited
 	if traces := workDirsIn(append(args, cwd)); len(traces) > 0 {
-		return subprocess.Name(traces[0].RunID, userProcess)
+		return subprocess.Name(traces[0].RunID, subprocess.UserProcess)
 	}
 	return ""
 }

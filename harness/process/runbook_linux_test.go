@@ -107,7 +107,7 @@ func TestTracesFindWorkDirOfUserProcesses(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			run := newRun(t, filepath.Join(t.TempDir(), "work"))
 			cmd := exec.Command("sh", "-c", "echo; read line", other.WorkDir())
-			cmd.Env = []string{subprocess.NameVariable + "=" + subprocess.Name(run.ID(), userProcess)}
+			cmd.Env = []string{subprocess.NameVariable + "=" + subprocess.Name(run.ID(), subprocess.UserProcess)}
 			refer(cmd, run.WorkDir())
 			startIdle(t, cmd)
 

@@ -25,18 +25,15 @@ func (s *site) Programs(ctx context.Context, version string) (string, error) {
 // embeddedDir returns the directory in which the embedded etcd is installed.
 func (s *site) embeddedDir() string { return filepath.Join(s.run.WorkDir(), "etcd") }
 
-// userProcess takes the place of the node name in the names of processes that users or their scripts start.
-const userProcess = "user"
-
 // Environment implements harness.Workplace.
 func (s *site) Environment() []string {
-	return []string{subprocess.NameVariable + "=" + subprocess.Name(s.run.ID(), userProcess)}
+	return []string{subprocess.UserMark(s.run.ID())}
 }
 
 // RunProgram implements harness.Workplace. Child processes inherit the variable that identifies them during cleanup.
 func (s *site) RunProgram(ctx context.Context, command *exec.Cmd) error {
 	command.Env = append(environment(), command.Env...)
-	return s.runWithName(ctx, command, subprocess.Name(s.run.ID(), userProcess))
+	return s.runWithName(ctx, command, subprocess.Name(s.run.ID(), subprocess.UserProcess))
 }
 
 // PID returns the ID of the node's process, or 0 if it is not running.

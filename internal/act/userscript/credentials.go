@@ -58,18 +58,24 @@ func (c Credentials) Write(places harness.Placer, members []harness.Seat) (env [
 	if err != nil {
 		return nil, err
 	}
-	dir := filepath.Join(c.Dir, "client")
-	if err := writeFiles(dir, map[string][]byte{"ca.pem": authority, "client.pem": certificate, "client-key.pem": key}); err != nil {
+	caFile, certFile, keyFile := c.ClientFiles()
+	files := map[string][]byte{filepath.Base(caFile): authority, filepath.Base(certFile): certificate, filepath.Base(keyFile): key}
+	if err := writeFiles(filepath.Dir(caFile), files); err != nil {
 		return nil, err
 	}
-	for variable, file := range map[string]string{"CACERT": "ca.pem", "CERT": "client.pem", "KEY": "client-key.pem"} {
-		path := filepath.Join(dir, file)
+	for variable, path := range map[string]string{"CACERT": caFile, "CERT": certFile, "KEY": keyFile} {
 		env = append(env, "DRILL_"+variable+"="+path, "ETCDCTL_"+variable+"="+path) // etcdctl reads ETCDCTL_*
 	}
 	if c.Root.User != "" {
 		env = append(env, "DRILL_USER="+c.Root.User, "DRILL_PASSWORD="+c.Root.Password)
 	}
 	return env, nil
+}
+
+// ClientFiles returns the paths at which Write puts the CA's certificate, and the client's certificate and key.
+func (c Credentials) ClientFiles() (ca, cert, key string) {
+	dir := filepath.Join(c.Dir, "client")
+	return filepath.Join(dir, "ca.pem"), filepath.Join(dir, "client.pem"), filepath.Join(dir, "client-key.pem")
 }
 
 // Secrets returns the strings to mask in a script's log: the password and each line of the private keys.

@@ -23,14 +23,10 @@ type Host struct {
 	guards []*subprocess.Guard
 }
 
-func (h *Host) mark() string {
-	return subprocess.NameVariable + "=" + subprocess.Name(h.RunID, "script")
-}
-
 // RunProgram is like that of a harness.Workplace. The command inherits no ETCD* variable, which could lead it to a real cluster.
 func (h *Host) RunProgram(ctx context.Context, cmd *exec.Cmd) error {
 	inherited := slices.DeleteFunc(os.Environ(), func(variable string) bool { return strings.HasPrefix(variable, "ETCD") })
-	cmd.Env = slices.Concat(inherited, cmd.Env, []string{h.mark()})
+	cmd.Env = slices.Concat(inherited, cmd.Env, []string{subprocess.UserMark(h.RunID)})
 	starter := subprocess.NewStarter()
 	defer starter.Close()
 	if err := starter.Start(cmd); err != nil {
@@ -60,5 +56,5 @@ func (h *Host) Close(ctx context.Context) (err error) {
 		err = errors.Join(err, guard.Kill())
 	}
 	h.guards = nil
-	return errors.Join(err, KillAll(context.WithoutCancel(ctx), h.mark()))
+	return errors.Join(err, KillAll(context.WithoutCancel(ctx), subprocess.UserMark(h.RunID)))
 }
