@@ -8,6 +8,7 @@ import (
 	"github.com/shirou/gopsutil/v4/process"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/sys/procname"
 	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
@@ -18,7 +19,7 @@ import (
 // Cleanup kills the processes that are identified here. Binaries other than etcd are therefore ignored, because they may only be reading a
 // file in the work directory, and so are processes that the current user is not permitted to signal.
 func nameByPath(proc *process.Process, args []string) string {
-	if !isEtcd(proc, args) {
+	if name, err := procname.Of(proc); err != nil || name != "etcd" {
 		return ""
 	}
 	if syscall.Kill(int(proc.Pid), 0) != nil { // signal 0 only checks for permission
@@ -29,16 +30,6 @@ func nameByPath(proc *process.Process, args []string) string {
 		return subprocess.Name(traces[0].RunID, subprocess.UserProcess)
 	}
 	return ""
-}
-
-// isEtcd reports whether a process was started as etcd. Its name is not enough, because macOS names a process after the target of a
-// symbolic link, such as the one for the embedded etcd.
-func isEtcd(proc *process.Process, args []string) bool {
-	if filepath.Base(args[0]) == "etcd" {
-		return true
-	}
-	name, err := proc.Name()
-	return err == nil && name == "etcd"
 }
 
 // workDirOf returns the work directory of the given run, if the process's working directory, arguments or environment refer to it.

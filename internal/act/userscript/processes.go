@@ -11,6 +11,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/harness/process"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+	"github.com/etcd-drill/etcd-drill/internal/sys/procname"
 )
 
 // etcdName is the process name of an etcd server.
@@ -26,7 +27,7 @@ const killTimeout = 10 * time.Second
 func RunningCommands(ctx context.Context, mark string) (names []string) {
 	running, _ := process.Started(ctx, mark) // the names are only reported; cleanup looks for the processes again
 	for _, proc := range running {
-		if name, err := proc.NameWithContext(ctx); err == nil && name != etcdName {
+		if name, err := procname.Of(proc); err == nil && name != etcdName {
 			names = append(names, name)
 		}
 	}
@@ -38,7 +39,7 @@ func RunningCommands(ctx context.Context, mark string) (names []string) {
 // environment entry that these processes inherit. An etcd that did not inherit the entry is recognized by its command line.
 func KillEtcds(ctx context.Context, mark string) error {
 	return killMatching(ctx, mark, "the members to exit", func(proc *psprocess.Process) bool {
-		name, err := proc.NameWithContext(ctx) // fails if the process has exited
+		name, err := procname.Of(proc) // fails if the process has exited
 		return err == nil && name == etcdName
 	})
 }
