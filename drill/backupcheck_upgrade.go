@@ -44,6 +44,9 @@ func upgradeWarnings(source recovery.Source, version string, isChosen bool) []st
 		scope += ". Only a data directory with its complete WAL shows " + hidden +
 			". Before you upgrade, stop one member at a time, and check a copy of its data directory"
 	}
+	if isComplete && len(obstacles) == 0 && !memberfiles.IsBefore(tested, "3.6") {
+		scope += ". The files show none of the known obstacles to that upgrade"
+	}
 	warnings := []string{scope}
 	for _, o := range obstacles {
 		warnings = append(warnings, o.Problem+". "+o.Cure)

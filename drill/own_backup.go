@@ -96,13 +96,13 @@ func (e *engine) readOwnBackup(ctx context.Context) error {
 	if err == nil {
 		h.recovery.Source, err = offline.Check(ctx, d.opts.Worker, received.Kind, received.Path, offline.InPlace())
 	}
-	switch {
-	case recovery.ProvedBad(err) && !errors.Is(err, recovery.ErrNotBackup):
-		return verify.OwnCodeFailure(verify.BadSource, fmt.Sprintf("the backup from %s is corrupt: %v", h.backup.code, err),
+	switch invalid, isInvalid := errors.AsType[*recovery.SourceError](err); {
+	case isInvalid && recovery.ProvedBad(err) && !errors.Is(err, recovery.ErrNotBackup): // its own text has advice for a real outage
+		return verify.OwnCodeFailure(verify.BadSource, fmt.Sprintf("the backup from %s is corrupt: %v", h.backup.code, invalid.Fault),
 			"Make the backup code report an error unless it has saved the whole snapshot.")
 	case err != nil:
-		return fmt.Errorf("etcdutl and a replay need a backup that `etcd-drill check` can read. Restore the backup from %s with "+
-			"--restore-command or UseRestore, and without a replay: %w", h.backup.code, err)
+		return fmt.Errorf("cannot read the backup from %s: %w. A format of your own needs --restore-command or UseRestore, "+
+			"and cannot be replayed", h.backup.code, err)
 	}
 	h.recovery.own = &verify.OwnCode{Backup: h.backup.code}
 	return e.compareWithBackup(ctx, verify.OwnResult{Grew: h.backup.hasGrown(ctx)})

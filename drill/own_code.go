@@ -147,9 +147,14 @@ func (d *Drill) blameOwnCode(kind verify.Kind, what string, err error) error {
 	if limit := exitcause.Limit(err.Error()); limit != "" {
 		return fmt.Errorf("this machine hit a resource limit (%s): %s", limit, text)
 	}
-	next := "Correct the code, and run the scenario again."
-	if d.backupArgv != nil || d.restoreArgv != nil {
-		next += " The commands' output is in the run directory, in backup.log and restore.log."
+	next := "See docs/own-recovery.md for what the code receives, and for its time limit."
+	switch {
+	case kind == verify.BadBackup && d.backupArgv != nil:
+		next = "Read backup.log in the run directory. " + next
+	case kind != verify.BadBackup && d.restoreArgv != nil && d.backupArgv == nil:
+		next = "Read restore.log in the run directory. Without --backup-command, the backup is the snapshot file in $DRILL_BACKUP."
+	case kind != verify.BadBackup && d.restoreArgv != nil:
+		next = "Read restore.log in the run directory. " + next
 	}
 	return verify.OwnCodeFailure(kind, text, next)
 }

@@ -13,6 +13,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/internal/act/ownrecovery"
+	"github.com/etcd-drill/etcd-drill/internal/artifacts"
+	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/internal/scenario"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 	"github.com/etcd-drill/etcd-drill/recovery"
@@ -40,6 +42,9 @@ func (r ownRestorer) plan(ctx context.Context, e *engine, step scenario.Step) (p
 		return procedure{}, err
 	}
 	result := verify.OwnResult{Grew: h.backup.hasGrown(ctx)}
+	if origin := h.backup.history; origin != nil && origin.workload != nil {
+		result.Ledger = ledger.ReadEntries(artifacts.Opener(origin.drill.folder.Ledger()))
+	}
 	startedAt := time.Now()
 	for _, request := range requests {
 		if err := r.code.Call(ctx, ownCodeTimeout(ctx, h.backup.after.SizeBytes), d.spec.Etcd, request); err != nil {
@@ -52,7 +57,7 @@ func (r ownRestorer) plan(ctx context.Context, e *engine, step scenario.Step) (p
 		return procedure{}, err
 	}
 	asked := step.Bump
-	rec.Source, step.Bump = ownrecovery.WithoutBump(filled[0].Database, h.backup.before)
+	rec.Source, step.Bump = ownrecovery.WithoutBump(filled[0].Database, h.backup.before, h.backup.after, asked)
 	rec.Source.Members = h.backup.before.Members // the restore has replaced them
 	rec.own.UnaskedBump = asked == 0 && step.Bump > 0
 	result.BumpedFirst = step.Bump == 0 && rec.Source.BumpedTo > h.backup.after.RestorePoint

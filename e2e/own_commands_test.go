@@ -48,7 +48,7 @@ etcdutl snapshot status "$DRILL_DATA_DIR.db" -w json >`+status)
 		run := u.runSteps("backup: a; restore: a", "--restore-command", restore, "--auth", "--members", "1")
 		run.expectExit(ctx, 1)
 		run.expectNothingLeft(ctx)
-		Expect(run.report().Verdict.Explanation.Text).To(HaveSuffix("restore.sh failed to restore m1: exit code 3: cannot log in with [secret]"))
+		Expect(run.report().Verdict.Explanation.Text).To(HaveSuffix("to restore m1: exit code 3; last output: cannot log in with [secret]"))
 		u.call("report", run.drills()[0]).expectExit(ctx, 1)
 	})
 

@@ -94,6 +94,13 @@ func saveWithDeltas(ctx context.Context, member clientv3.Config, dir string) err
 
 // applyDeltas repeats each revision that follows the snapshot as one transaction.
 func applyDeltas(ctx context.Context, client *clientv3.Client, r request) {
+	for _, ops := range readDeltas(ctx, client, r) {
+		must(client.Txn(ctx).Then(ops...).Commit())
+	}
+}
+
+// readDeltas grants the leases in the deltas, and returns the changes of each revision that follows the snapshot.
+func readDeltas(ctx context.Context, client *clientv3.Client, r request) (changes [][]clientv3.Op) {
 	revisions := map[int64][]clientv3.Op{}
 	for decoder := json.NewDecoder(bytes.NewReader(must(os.ReadFile(filepath.Join(r.Backup, "deltas"))))); decoder.More(); {
 		var events []*clientv3.Event
@@ -111,8 +118,9 @@ func applyDeltas(ctx context.Context, client *clientv3.Client, r request) {
 		}
 	}
 	for next := must(client.Get(ctx, "any")).Header.Revision + 1; revisions[next] != nil; next++ {
-		must(client.Txn(ctx).Then(revisions[next]...).Commit())
+		changes = append(changes, revisions[next])
 	}
+	return changes
 }
 
 // restoreThrough returns a function that starts a temporary member on the snapshot, changes its data, and restores the result.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -115,7 +116,7 @@ func mistakesOfChoice() map[string]mistake {
 
 func mistakesOfContent() map[string]mistake {
 	return map[string]mistake{
-		"dropped leases": {restore: restoreAndEdit(emptyBucket("lease")), kind: verify.Missing, cause: "lost or changed . lease|leases, with"},
+		"dropped leases": {restore: restoreAndEdit(emptyBucket("lease")), kind: verify.Missing, cause: `changed \d+ leases`},
 		"dropped users":  {restore: restoreAndEdit(emptyBucket("authUsers")), auth: true, kind: verify.Missing, cause: `changed \d+ users`},
 		"missing bump": {
 			restore: restoreChanged(func(r *request) { r.Bump = 0 }),
@@ -149,10 +150,34 @@ func mistakesOfContent() map[string]mistake {
 	}
 }
 
+func mistakesInDeltas() map[string]mistake {
+	const steps = "backup: a; writes: 200; restore: a"
+	return map[string]mistake{
+		"split transactions": {
+			save: saveWithDeltas,
+			restore: restoreThrough(func(ctx context.Context, client *clientv3.Client, r request) {
+				for _, op := range slices.Concat(readDeltas(ctx, client, r)...) {
+					must(client.Do(ctx, op))
+				}
+			}),
+			steps: steps, kind: verify.NoEvidence, cause: "NO VERDICT.*one transaction",
+		},
+		"skipped deltas": {
+			save: saveWithDeltas,
+			restore: restoreThrough(func(ctx context.Context, client *clientv3.Client, r request) {
+				for _, ops := range readDeltas(ctx, client, r)[20:] {
+					must(client.Txn(ctx).Then(ops...).Commit())
+				}
+			}),
+			steps: steps, kind: verify.Missing, cause: "FAILED.*the stored data differs",
+		},
+	}
+}
+
 func TestMistakesAreNamed(t *testing.T) {
 	etcdtest.SkipIfShort(t)
 	t.Setenv("ETCD_DRILL_RUNTIME", "process") // the files are examined before any runtime gets them
-	for _, mistakes := range []map[string]mistake{mistakesOfIdentity(), mistakesOfChoice(), mistakesOfContent()} {
+	for _, mistakes := range []map[string]mistake{mistakesOfIdentity(), mistakesOfChoice(), mistakesOfContent(), mistakesInDeltas()} {
 		for name, m := range mistakes {
 			t.Run(name, m.test)
 		}

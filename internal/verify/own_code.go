@@ -109,7 +109,7 @@ func (s *Scenario) suspectOwnCode(e *Explanation) *Explanation {
 	suspecting := *e
 	if e.Next == checkBuild || e.Next == checkBackup {
 		suspecting.Next = "Your backup or restore code produced the members' data. If the scenario passes without that code, look for the " +
-			"cause there. Deltas must repeat each revision as one transaction."
+			"cause there."
 	}
 	return &suspecting
 }

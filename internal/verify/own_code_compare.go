@@ -13,6 +13,7 @@ import (
 type Database struct {
 	Revision  int64 // without a bump that the restore has added
 	Compacted int64
+	History   ledger.Stream[ledger.Record]
 	Keys      ledger.Stream[ledger.KeyValue]
 	Leases    ledger.Stream[ledger.Lease]
 	Auth      ledger.Auth
@@ -28,6 +29,8 @@ type Span struct {
 type OwnResult struct {
 	// Before and After are snapshots of the member that enclose the backup.
 	Before, After, Restored Database
+	// Ledger has the writes around the backup. It is nil if they were not recorded, or if nothing could apply deltas.
+	Ledger ledger.Stream[ledger.Entry]
 	// Name is the name of the backup, and Others are the scenario's other backups.
 	Name   string
 	Others []Span
@@ -62,8 +65,55 @@ func (o *OwnCode) CompareWithBackup(r OwnResult) error {
 		return OwnCodeFailure(keys.first.Kind, text, "Back up and restore every key unchanged.")
 	case r.BumpedFirst:
 		return o.unmatched("it has writes that follow its revision bump")
+	case r.hasDeltas():
+		return o.checkTransactions(r)
 	}
 	return nil
+}
+
+// checkTransactions returns an inconclusive error if deltas have split or merged transactions, which renumbers the later revisions.
+func (o *OwnCode) checkTransactions(r OwnResult) error {
+	writtenAt, err := uniquePuts(orEmpty(r.Ledger))
+	if err != nil {
+		return err
+	}
+	newRevisions, oldRevisions := map[int64]int64{}, map[int64]int64{} // each by the other
+	for record, err := range r.Restored.History {
+		if err != nil {
+			return err
+		}
+		put := ledger.Change{Key: record.Key, Digest: record.Digest}
+		old := writtenAt[put]
+		delete(writtenAt, put) // Judge reports a write that was applied twice
+		if old <= o.From || record.Delete {
+			continue
+		}
+		if cmp.Or(newRevisions[old], record.Rev) != record.Rev || cmp.Or(oldRevisions[record.Rev], old) != old {
+			return o.unmatched("its deltas do not repeat each revision as one transaction")
+		}
+		newRevisions[old] = record.Rev
+		oldRevisions[record.Rev] = old
+	}
+	return nil
+}
+
+// uniquePuts returns the revision at which each key got each value. It is 0 unless exactly one write, which was acknowledged, did that.
+func uniquePuts(entries ledger.Stream[ledger.Entry]) (map[ledger.Change]int64, error) {
+	revisions := map[ledger.Change]int64{}
+	for e, err := range entries {
+		if err != nil {
+			return nil, err
+		}
+		for _, c := range e.Changes {
+			put := ledger.Change{Key: c.Key, Digest: c.Digest}
+			_, isRepeated := revisions[put]
+			revisions[put] = 0
+			if !isRepeated && e.Outcome == ledger.Acknowledged && e.Owns {
+				revisions[put] = e.Revision
+			}
+		}
+	}
+	return revisions, nil
 }
 
 // unmatched returns the error for data that may be right, but whose revisions do not correspond to the old cluster's.

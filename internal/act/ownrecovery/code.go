@@ -79,11 +79,13 @@ func (c Code[R]) Call(ctx context.Context, timeout time.Duration, etcd string, r
 	select {
 	case err = <-returned:
 	case <-ctx.Done():
-		awaitReturn(returned)
+		err = awaitReturn(returned)
 	case <-time.After(timeout):
 		err = fmt.Errorf("it did not finish within %s", timeout)
 		cancel(err)
-		awaitReturn(returned)
+		if last := awaitReturn(returned); errors.Is(last, err) { // a command adds its output
+			err = last
+		}
 	}
 	switch {
 	case ctx.Err() != nil:
@@ -96,10 +98,13 @@ func (c Code[R]) Call(ctx context.Context, timeout time.Duration, etcd string, r
 	return CodeError{error: err}
 }
 
-func awaitReturn(returned <-chan error) {
+// awaitReturn returns the error of code that has been told to stop, or nil if it keeps running.
+func awaitReturn(returned <-chan error) error {
 	select {
-	case <-returned:
+	case err := <-returned:
+		return err
 	case <-time.After(returnGrace):
+		return nil
 	}
 }
 

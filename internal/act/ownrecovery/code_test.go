@@ -3,11 +3,16 @@ package ownrecovery
 import (
 	"context"
 	"errors"
+	"fmt"
+	"os/exec"
+	"path/filepath"
 	"runtime"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/etcd-drill/etcd-drill/internal/act/userscript"
 )
 
 func TestCallBlamesCodeThatDoesNotReturnNormally(t *testing.T) {
@@ -38,5 +43,24 @@ func TestCallDoesNotBlameCodeThatWasInterrupted(t *testing.T) {
 	}}
 	if err := code.Call(ctx, time.Hour, "", BackupRequest{}); !errors.Is(err, context.Canceled) || errors.As(err, new(CodeError)) {
 		t.Errorf("got %v, want only the cancellation", err)
+	}
+}
+
+// hangingRunner writes a line of output, and then waits to be stopped.
+type hangingRunner struct{}
+
+func (hangingRunner) RunProgram(ctx context.Context, command *exec.Cmd) error {
+	_, err := fmt.Fprintln(command.Stdout, "downloading")
+	<-ctx.Done()
+	return errors.Join(err, ctx.Err())
+}
+
+func TestATimeoutQuotesTheOutputOfACommand(t *testing.T) {
+	code := Command[RestoreRequest]("restore.sh", func(context.Context, string) (userscript.Script, error) {
+		return userscript.Script{Site: hangingRunner{}, Command: []string{"restore.sh"}, Log: filepath.Join(t.TempDir(), "log")}, nil
+	})
+	const want = "it did not finish within 1ms; last output: downloading"
+	if err := code.Call(t.Context(), time.Millisecond, "", RestoreRequest{}); !errors.As(err, new(CodeError)) || err.Error() != want {
+		t.Errorf("got %v, want the CodeError %q", err, want)
 	}
 }

@@ -53,11 +53,15 @@ func Command[R Request](name string, prepare func(ctx context.Context, etcd stri
 func runScript(ctx context.Context, script userscript.Script) error {
 	earlier, _ := os.ReadFile(script.Log) // the first call creates the log
 	code, err := script.Run(ctx)
-	if err != nil {
+	switch {
+	case ctx.Err() != nil:
+		err = context.Cause(ctx)
+	case err != nil:
 		return fmt.Errorf("%w: %w", ErrNotRun, err)
-	}
-	if code == 0 {
+	case code == 0:
 		return nil
+	default:
+		err = fmt.Errorf("exit code %d", code)
 	}
 	if limit := exitcause.LimitInLog(script.Log); limit != "" {
 		return fmt.Errorf("%w, because it hit a resource limit on this machine: %s", ErrNotRun, limit)
@@ -66,7 +70,7 @@ func runScript(ctx context.Context, script userscript.Script) error {
 	const quotedLines = 2
 	lines := userscript.LastLines(bytes.TrimPrefix(log, earlier), quotedLines)
 	if last := strings.TrimSpace(strings.Join(lines, " | ")); last != "" {
-		return fmt.Errorf("exit code %d: %.400s", code, last)
+		return fmt.Errorf("%w; last output: %.400s", err, last)
 	}
-	return fmt.Errorf("exit code %d", code)
+	return err
 }

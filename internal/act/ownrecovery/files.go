@@ -1,6 +1,7 @@
 package ownrecovery
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -84,22 +85,28 @@ func (r Reader) Read(ctx context.Context, source recovery.Source) (verify.Databa
 	return verify.Database{
 		Revision:  source.RestorePoint,
 		Compacted: source.Compacted,
+		History:   ledgerfile.Read[ledger.Record](files.History),
 		Keys:      ledgerfile.Read[ledger.KeyValue](files.Keyspace),
 		Leases:    ledgerfile.Read[ledger.Lease](files.Leases),
 		Auth:      state.Auth,
 	}, err
 }
 
-// WithoutBump describes a restored database as it was before the restore bumped its revision, and returns that bump, or 0. backup is a
-// snapshot from the start of the backup. A bump marks the history as compacted, so only the keys remain to be compared.
-func WithoutBump(restored, backup recovery.Source) (_ recovery.Source, bump uint64) {
-	if restored.BumpedTo != restored.LastRecord || restored.BumpedTo == backup.BumpedTo || restored.BumpedTo == 0 {
+// WithoutBump describes a restored database as it was before the restore bumped its revision, and returns that bump, or 0. A bump marks the
+// history as compacted, so only the keys remain to be compared. before and after enclose the backup, and asked is the step's bump.
+func WithoutBump(restored, before, after recovery.Source, asked uint64) (_ recovery.Source, bump uint64) {
+	if restored.BumpedTo != restored.LastRecord || restored.BumpedTo == before.BumpedTo || restored.BumpedTo == 0 {
 		return restored, 0
 	}
+	// A compaction, before the backup or in an etcd that the restore has run, removes the last revisions if they only deleted keys.
 	restored.LastRecord = restored.BumpedFrom
-	restored.RestorePoint = max(restored.BumpedFrom, 1)
-	if restored.LastRecord == backup.LastRecord { // a compaction may have removed the last revisions, if they only deleted keys
-		restored.RestorePoint = backup.RestorePoint
+	isCompacted := restored.Records == restored.Keys+1
+	if from := restored.BumpedTo - int64(cmp.Or(asked, recovery.UsualBump)); isCompacted && from <= after.RestorePoint {
+		restored.LastRecord = max(restored.LastRecord, from)
+	}
+	restored.RestorePoint = max(restored.LastRecord, 1)
+	if restored.LastRecord == before.LastRecord {
+		restored.RestorePoint = before.RestorePoint
 	}
 	restored.Compacted = restored.RestorePoint
 	return restored, uint64(restored.BumpedTo - restored.LastRecord)
