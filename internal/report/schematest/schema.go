@@ -9,6 +9,7 @@ import (
 	"k8s.io/kube-openapi/pkg/validation/spec"
 	"k8s.io/kube-openapi/pkg/validation/strfmt"
 	"k8s.io/kube-openapi/pkg/validation/validate"
+	kjson "sigs.k8s.io/json"
 )
 
 // Schema is a JSON Schema in which no definition refers to itself.
@@ -42,7 +43,7 @@ func Load(path string) (Schema, error) {
 // Validate returns an error if the content of a report.json violates the schema, or has a field that the schema does not list.
 func (s Schema) Validate(report []byte) error {
 	var document any
-	if err := json.Unmarshal(report, &document); err != nil {
+	if err := kjson.UnmarshalCaseSensitivePreserveInts(report, &document); err != nil { // nanoseconds can exceed 2^53
 		return fmt.Errorf("parse report: %w", err)
 	}
 	return validate.AgainstSchema(s.expand(s.byReference[""]), document, strfmt.Default)
