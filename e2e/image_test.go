@@ -10,11 +10,11 @@ import (
 	"regexp"
 	"runtime"
 	"strings"
-
-	"github.com/onsi/gomega/gexec"
+	"syscall"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
+	"github.com/onsi/gomega/gexec"
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/harness/release"
@@ -25,7 +25,7 @@ var _ = Describe("the container image", Label("cli", "etcd"), func() {
 		requireEngine()
 		socket, group := engineSocket() // skips if the engine is remote and cannot mount local directories
 		image := newImage()
-		command(ctx, "make", "-C", "..", "image", "IMAGE="+image)
+		makeImage(ctx, image)
 
 		Expect(command(ctx, "docker", "image", "inspect", "--format", "{{.Config.User}} {{len .RootFS.Layers}}", image)).To(
 			Equal("65532:65532 1\n"), "want a non-root user and a single layer")
@@ -117,4 +117,13 @@ func command(ctx context.Context, name string, args ...string) string {
 	cmd := exec.CommandContext(ctx, name, args...)
 	cmd.Stderr = GinkgoWriter
 	return string(must(cmd.Output()))
+}
+
+// makeImage runs make image, in one spec at a time, because that target recreates build/image.
+func makeImage(ctx SpecContext, image string) {
+	GinkgoHelper()
+	lock := must(os.Open("../Dockerfile"))
+	defer lock.Close() //nolint:errcheck // read-only
+	Expect(syscall.Flock(int(lock.Fd()), syscall.LOCK_EX)).To(Succeed())
+	command(ctx, "make", "-C", "..", "image", "IMAGE="+image)
 }

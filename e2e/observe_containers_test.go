@@ -16,7 +16,7 @@ var _ = Describe("observe of a cluster in externally managed containers", Label(
 	It("verifies a restore by an independent script", func(ctx SpecContext) {
 		requireEngine()
 		image := newImage()
-		command(ctx, "make", "-C", "..", "image", "IMAGE="+image)
+		makeImage(ctx, image)
 		var addresses []string
 		for range 3 {
 			addresses = append(addresses, must(loopback.FreeAddress(ctx)))
