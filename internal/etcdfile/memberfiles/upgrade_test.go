@@ -146,7 +146,7 @@ func TestUpgradeObstacles(t *testing.T) {
 
 func TestCures(t *testing.T) {
 	if !etcdtest.TestsAll() || testing.Short() {
-		t.Skip("needs old etcd releases; run with TEST_ALL=1")
+		t.Skip("the nightly tier runs this test")
 	}
 	t.Parallel()
 	for name, broken := range brokenClusters() {
