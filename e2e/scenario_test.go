@@ -154,7 +154,7 @@ var _ = Describe("rehearse --scenario", Label("etcd", "scenario"), func() {
 
 	DescribeTable("fails for a sabotaged restore", func(ctx SpecContext, nth int, step string) {
 		etcd := wrappedEtcd("etcdutl", fmt.Sprintf(`"$real" "$@" || exit
-[ -n "$data" ] || exit 0
+[ -n "$data" ] && [ "$data" != restored ] || exit 0 # "restored" is the directory of the test of the hash check
 echo >>"$dir/restores"
 [ "$(wc -l <"$dir/restores")" -ne %d ] || %s
 `, nth, strings.ReplaceAll(renameKey, "000001", "")))
