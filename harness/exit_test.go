@@ -109,15 +109,44 @@ func (n *crashingNode) Endpoint(context.Context) (Endpoint, error) {
 	return Endpoint{}, nil
 }
 
+func (n *crashingNode) LoseMachine(context.Context) error {
+	if n.code == nil {
+		n.code = new(137)
+	}
+	return nil
+}
+
+// A scenario's step ends when Dial reports a crash, so Dial must not report an exit that the step has caused.
+func TestDialReportsOnlyUnexpectedExits(t *testing.T) {
+	for name, c := range map[string]struct {
+		end     func(*Member) error
+		isCrash bool
+	}{
+		"killed":       {func(m *Member) error { return m.Signal(t.Context(), Kill) }, false},
+		"machine lost": {func(m *Member) error { return m.LoseMachine(t.Context()) }, false},
+		"crashed":      {func(m *Member) error { return m.node.Signal(t.Context(), Kill) }, true},
+	} {
+		m := &Member{node: new(crashingNode)}
+		if err := errors.Join(m.Start(t.Context()), c.end(m)); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := m.Dial(t.Context()); err == nil || isExit(err) != c.isCrash {
+			t.Errorf("%s: got %v, want an error that reports a crash: %t", name, err, c.isCrash)
+		}
+	}
+}
+
 func TestUnexpectedExitIsNeverForgotten(t *testing.T) {
 	for steps, wantCode := range map[string]int{
 		"start exit start":              1,
 		"start exit start kill start":   1,
 		"start exit start panic":        1,
 		"start exit expect":             1,
+		"start exit lose":               1,
 		"start kill start exit start":   1,
 		"start expect exit start panic": 2,
 		"start kill start":              0,
+		"start lose":                    0,
 		"start expect exit start":       0,
 		"start expect exit start kill":  0,
 	} {
@@ -130,6 +159,8 @@ func TestUnexpectedExitIsNeverForgotten(t *testing.T) {
 				err = m.Start(t.Context())
 			case "kill":
 				_, err = m.Kill(t.Context())
+			case "lose":
+				err = m.LoseMachine(t.Context())
 			case "expect":
 				m.ExpectEnd()
 			case "exit":
