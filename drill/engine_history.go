@@ -143,7 +143,7 @@ func (e *engine) startWriting(ctx context.Context) error {
 	if err := collect.CompactAtBase(collecting(ctx, "base"), e.cluster.Members()[0], h.base); err != nil {
 		return err
 	}
-	return h.startWorkload(ctx, e.cluster)
+	return e.startWorkload(ctx)
 }
 
 // followRecovery follows each step of a file. upcoming are the remaining steps.
@@ -201,14 +201,18 @@ func (e *engine) discard(ctx context.Context, disks []harness.Disk) error {
 }
 
 // startWorkload returns when every member has the history's first writes, so that any later backup can be compared with its ledger.
-func (h *scenarioHistory) startWorkload(ctx context.Context, cluster *harness.Cluster) (err error) {
-	h.startBackground(ctx, cluster)
-	if h.workload, err = h.drill.startLoad(ctx, cluster, load.Mixed, &h.observer); err != nil {
+func (e *engine) startWorkload(ctx context.Context) (err error) {
+	h := e.history
+	h.startBackground(ctx, e.cluster)
+	if h.workload, err = h.drill.startLoad(ctx, e.cluster, load.Mixed, &h.observer); err != nil {
 		return err
 	}
 	h.background.follow(h.workload)
 	h.requests.Keys = h.workload.running.NewSingle()
-	h.workload.killLockHolder = h.workload.running.Hold(ctx)
+	// The user's code may run etcd on a backup. The lock's short lease would expire there, and take the revision of a later write.
+	if !e.usesOwnCode() {
+		h.workload.killLockHolder = h.workload.running.Hold(ctx)
+	}
 	err = h.workload.AwaitFilled(ctx)
 	h.workload.running.Throttle() // from now on, it is background traffic unless a step waits for it
 	if err != nil {

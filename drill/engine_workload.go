@@ -36,7 +36,7 @@ func (w workloadClients) startHistory(ctx context.Context) error {
 			return err
 		}
 	}
-	return e.history.startWorkload(ctx, e.cluster)
+	return e.startWorkload(ctx)
 }
 
 func (workloadClients) beforeStep(context.Context, scenario.Step) error { return nil }

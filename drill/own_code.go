@@ -58,6 +58,13 @@ func (e *engine) useCommands() {
 	}
 }
 
+// usesOwnCode reports whether the user's code takes the next backup or runs the next restore.
+func (e *engine) usesOwnCode() bool {
+	_, saves := e.saver.(ownSaver)
+	_, restores := e.restorer.(ownRestorer)
+	return saves || restores
+}
+
 // scriptPreparer returns the argument of ownrecovery.Command for a command line and its parsed form.
 func (e *engine) scriptPreparer(commandLine string, argv []string, log string) func(context.Context, string) (userscript.Script, error) {
 	d := e.drill

@@ -99,6 +99,19 @@ func applyDeltas(ctx context.Context, client *clientv3.Client, r request) {
 	}
 }
 
+// slowly returns a change that first lets the backup's short leases expire, as they do while etcd works on a large backup.
+func slowly(change func(context.Context, *clientv3.Client, request)) func(context.Context, *clientv3.Client, request) {
+	return func(ctx context.Context, client *clientv3.Client, r request) {
+		for _, lease := range must(client.Leases(ctx)).Leases {
+			status := must(client.TimeToLive(ctx, lease.ID, clientv3.WithAttachedKeys()))
+			if status.GrantedTTL < 60 && len(status.Keys) > 0 {
+				<-client.Watch(ctx, string(status.Keys[0]), clientv3.WithRev(status.Revision+1))
+			}
+		}
+		change(ctx, client, r)
+	}
+}
+
 // readDeltas grants the leases in the deltas, and returns the changes of each revision that follows the snapshot.
 func readDeltas(ctx context.Context, client *clientv3.Client, r request) (changes [][]clientv3.Op) {
 	revisions := map[int64][]clientv3.Op{}

@@ -52,7 +52,7 @@ func TestSnapshotWithDeltas(t *testing.T) {
 	t.Parallel()
 	etcd := drilltest.Start(t, smallSpec(t, 3))
 	etcd.UseBackup(saveWithDeltas)
-	etcd.UseRestore(restoreThrough(applyDeltas))
+	etcd.UseRestore(restoreThrough(slowly(applyDeltas)))
 	etcd.StartWorkload()
 	backup := etcd.Backup()
 	etcd.Do("writes: 300")
@@ -61,6 +61,28 @@ func TestSnapshotWithDeltas(t *testing.T) {
 	etcd.RestoreWithoutBump(backup)
 
 	NewWithT(t).Expect(etcd.Finish().Verdict.Loss.Writes).To(BeNumerically("<", 150), "the snapshot alone lacks 300 writes")
+}
+
+// A workload that starts before the code is set holds a lock, whose lease expires in the temporary member.
+func TestLeaseThatExpiresInTheRestoreIsNotCorruption(t *testing.T) {
+	t.Parallel()
+	for name, change := range map[string]func(context.Context, *clientv3.Client, request){
+		"with deltas":    applyDeltas,
+		"without deltas": func(context.Context, *clientv3.Client, request) {},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			etcd := drilltest.Start(failing{t}, smallSpec(t, 1))
+			etcd.StartWorkload()
+			etcd.UseBackup(saveWithDeltas)
+			etcd.UseRestore(restoreThrough(slowly(change)))
+			backup := etcd.Backup()
+			etcd.Do("writes: 50")
+
+			message := failureOf(func() { etcd.RestoreWithoutBump(backup) })
+			NewWithT(t).Expect(message).To(MatchRegexp(`(?s)NO VERDICT.*expired during the restore`))
+		})
+	}
 }
 
 func TestRestoreThatCompacts(t *testing.T) {

@@ -47,7 +47,11 @@ type OwnResult struct {
 func (o *OwnCode) CompareWithBackup(r OwnResult) error {
 	o.From = r.Before.Revision
 	o.To = r.After.Revision
-	keys, err := r.compareKeys()
+	expiredAt, err := r.possibleExpiries()
+	if err != nil {
+		return err
+	}
+	keys, err := r.compareKeys(expiredAt)
 	if err != nil {
 		return err
 	}
@@ -65,10 +69,11 @@ func (o *OwnCode) CompareWithBackup(r OwnResult) error {
 		return OwnCodeFailure(keys.first.Kind, text, "Back up and restore every key unchanged.")
 	case r.BumpedFirst:
 		return o.unmatched("it has writes that follow its revision bump")
-	case r.hasDeltas():
-		return o.checkTransactions(r)
 	}
-	return nil
+	if err := o.checkExpiries(r, expiredAt); err != nil || !r.hasDeltas() {
+		return err
+	}
+	return o.checkTransactions(r)
 }
 
 // checkTransactions returns an inconclusive error if deltas have split or merged transactions, which renumbers the later revisions.
@@ -150,7 +155,8 @@ type keyComparison struct {
 	first       Finding // the first wrong key
 }
 
-func (r OwnResult) compareKeys() (c keyComparison, _ error) {
+// compareKeys compares the restored keys with those before the backup. expiredAt is the result of possibleExpiries.
+func (r OwnResult) compareKeys(expiredAt map[ledger.Key]int64) (c keyComparison, _ error) {
 	before := ledger.NewCursor(r.Before.Keys)
 	after := ledger.NewCursor(r.After.Keys)
 	restored := ledger.NewCursor(r.Restored.Keys)
@@ -169,7 +175,7 @@ func (r OwnResult) compareKeys() (c keyComparison, _ error) {
 		}
 		existedThroughout := want != nil && kept != nil && want.Create == kept.Create
 		switch {
-		case got == nil && existedThroughout && !r.hasDeltas():
+		case got == nil && existedThroughout && !r.hasDeltas() && expiredAt[key] == 0:
 			c.addWrong(Missing, fmt.Sprintf("%q is missing", key))
 		case got == nil || got.Mod > r.Before.Revision:
 			c.later++
