@@ -3,6 +3,7 @@ package e2e
 import (
 	"encoding/json"
 	"os"
+	"path/filepath"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
@@ -19,7 +20,7 @@ var _ = Describe("rehearse with the user's backup and restore commands", func() 
 	It("passes the manual's scripts with the built-in files", Label("full"), func(ctx SpecContext) {
 		run := newUser().run("rehearse", "--backup-command", example("save.sh"), "--restore-command", example("restore-member.sh"))
 		run.expectExit(ctx, 0)
-		Expect(run.drills()).To(HaveLen(5))
+		Expect(filepath.Glob(filepath.Join(run.out, "*", "report.json"))).To(HaveLen(5))
 		run.expectNothingLeft(ctx)
 	})
 
