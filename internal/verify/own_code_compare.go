@@ -174,8 +174,9 @@ func (r OwnResult) compareKeys(expiredAt map[ledger.Key]int64) (c keyComparison,
 			c.renumbered++
 		}
 		existedThroughout := want != nil && kept != nil && want.Create == kept.Create
+		mayHaveBeenDeleted := r.hasDeltas() || expiredAt[key] != 0
 		switch {
-		case got == nil && existedThroughout && !r.hasDeltas() && expiredAt[key] == 0:
+		case got == nil && existedThroughout && !mayHaveBeenDeleted:
 			c.addWrong(Missing, fmt.Sprintf("%q is missing", key))
 		case got == nil || got.Mod > r.Before.Revision:
 			c.later++
