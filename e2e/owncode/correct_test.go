@@ -85,6 +85,29 @@ func TestLeaseThatExpiresInTheRestoreIsNotCorruption(t *testing.T) {
 	}
 }
 
+func TestApplicationsLeaseThatExpiresInTheRestoreIsAWarning(t *testing.T) {
+	t.Parallel()
+	g := NewWithT(t)
+	etcd := drilltest.Start(t, smallSpec(t, 1))
+	client := must(clientv3.New(etcd.Config()))
+	defer client.Close() //nolint:errcheck // every request has completed
+	etcd.UseBackup(func(ctx context.Context, member clientv3.Config, dir string) error {
+		must(0, save(ctx, member, dir))
+		_, err := client.Put(ctx, "key", "lost") // takes the expiry's revision, so that the expiry does not look like a delta
+		return err
+	})
+	etcd.UseRestore(restoreThrough(slowly(func(context.Context, *clientv3.Client, request) {})))
+	lease := must(client.Grant(t.Context(), 10)).ID
+	must(client.KeepAlive(t.Context(), lease))
+	must(client.Put(t.Context(), "lock", "held", clientv3.WithLease(lease)))
+	must(client.Put(t.Context(), "key", "saved"))
+	etcd.RestoreWithoutBump(etcd.Backup())
+
+	g.Expect(must(client.Get(t.Context(), "lock")).Kvs).To(BeEmpty())
+	g.Expect(must(client.Get(t.Context(), "key")).Kvs[0].Value).To(BeEquivalentTo("saved"))
+	g.Expect(must(json.Marshal(etcd.Finish()))).To(ContainSubstring("the restore was not verified for 1 key"))
+}
+
 func TestRestoreThatCompacts(t *testing.T) {
 	t.Parallel()
 	etcd := drilltest.Start(t, smallSpec(t, 1))
