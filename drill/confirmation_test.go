@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/drill"
+	"github.com/etcd-drill/etcd-drill/drill/internal/runtest"
 	"github.com/etcd-drill/etcd-drill/faults"
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/harness/faultydisk"
@@ -82,8 +83,8 @@ func TestFaultWithoutEffectIsNotConfirmed(t *testing.T) {
 	etcdtest.SkipIfShort(t)
 	t.Parallel()
 	runtime, opts := ignoringOptions(t)
-	noDisks := must(runtime.Abilities(t.Context()))(t).FaultyDisks
-	s := smallSpec()
+	noDisks := runtest.Must(runtime.Abilities(t.Context()))(t).FaultyDisks
+	s := runtest.SmallSpec()
 	s.Members = 3
 	s.TLS = true
 	s.Fault = "partition,slow-network,kill"
@@ -96,7 +97,7 @@ func TestFaultWithoutEffectIsNotConfirmed(t *testing.T) {
 			t.Run(strings.TrimSpace(fmt.Sprint(name, " without ", o.ignored, " ", o.during)), func(t *testing.T) {
 				injury := injuryNamed(t, name)
 				if o.delay > 0 {
-					injury = must(faults.WithDelay(faults.New(injury, faults.All), o.delay))(t).Injury()
+					injury = runtest.Must(faults.WithDelay(faults.New(injury, faults.All), o.delay))(t).Injury()
 				}
 				if injury.Traits().FaultyDisks && noDisks != nil {
 					t.Skip(noDisks)
@@ -163,7 +164,7 @@ func TestFaultWithoutEffectHasNoVerdict(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			runtime, opts := ignoringOptions(t)
-			s := smallSpec()
+			s := runtest.SmallSpec()
 			s.Fault = cmp.Or(c.fault, s.Fault)
 			s.Scenario = c.scenario
 			if c.scenario == "" {
@@ -172,7 +173,7 @@ func TestFaultWithoutEffectHasNoVerdict(t *testing.T) {
 			if c.ignored == filtering {
 				s.Members = 3
 			} else {
-				requireFaultyDisks(t.Context(), t, opts)
+				runtest.RequireFaultyDisks(t.Context(), t, opts)
 			}
 			runtime.ignored.Store(&c.ignored)
 			out, err := drill.Rehearse(t.Context(), s, opts)
@@ -185,7 +186,7 @@ func TestFaultWithoutEffectHasNoVerdict(t *testing.T) {
 
 // ignoringOptions returns options with a runtime that does not ignore anything yet.
 func ignoringOptions(t *testing.T) (*ignoringRuntime, drill.Options) {
-	opts := testOptions(t)
+	opts := runtest.Options(t)
 	runtime := &ignoringRuntime{Runtime: opts.Runtime}
 	opts.Runtime = runtime
 	opts.Verify = nil
@@ -194,15 +195,15 @@ func ignoringOptions(t *testing.T) (*ignoringRuntime, drill.Options) {
 
 // startFilled returns an idle cluster whose first member has enough data on its disk to corrupt.
 func startFilled(t *testing.T, s drill.Spec, opts drill.Options) *harness.Cluster {
-	d := must(drill.Open(t.Context(), s, opts))(t)
+	d := runtest.Must(drill.Open(t.Context(), s, opts))(t)
 	t.Cleanup(func() { _ = d.Close(t.Context()) })
-	cluster := must(d.Start(t.Context()))(t)
-	client := must(cluster.Members()[0].Dial(t.Context(), harness.Patient))(t)
+	cluster := runtest.Must(d.Start(t.Context()))(t)
+	client := runtest.Must(cluster.Members()[0].Dial(t.Context(), harness.Patient))(t)
 	defer client.Close() //nolint:errcheck // the requests have completed by then
 	for i := range 20 {
-		must(client.Put(t.Context(), fmt.Sprint("key", i), strings.Repeat("v", 1024)))(t)
+		runtest.Must(client.Put(t.Context(), fmt.Sprint("key", i), strings.Repeat("v", 1024)))(t)
 	}
-	must(client.Defragment(t.Context(), client.Endpoints()[0]))(t) // flushes the database
+	runtest.Must(client.Defragment(t.Context(), client.Endpoints()[0]))(t) // flushes the database
 	return cluster
 }
 
@@ -210,7 +211,7 @@ func injuryNamed(t *testing.T, name string) faults.Injury {
 	if name == "unlink" {
 		return faults.Unlink(faults.All).Injury()
 	}
-	return must(faults.Parse(name, faults.All))(t).Injury()
+	return runtest.Must(faults.Parse(name, faults.All))(t).Injury()
 }
 
 func requireNoError(t *testing.T, err error) {

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/drill"
+	"github.com/etcd-drill/etcd-drill/drill/internal/phase"
+	"github.com/etcd-drill/etcd-drill/drill/internal/runtest"
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/benchmark"
@@ -18,7 +20,7 @@ import (
 // testBenchmarkRequiresEvidence is TestPassedRequiresEvidence for a benchmark of two builds.
 func testBenchmarkRequiresEvidence(t *testing.T) {
 	t.Parallel()
-	opts := testOptions(t)
+	opts := runtest.Options(t)
 	opts.Verify = nil
 	plan := benchmark.Plan{
 		Sizes:      []int64{1 << 20},
@@ -51,17 +53,17 @@ func testBenchmarkRequiresEvidence(t *testing.T) {
 		}
 	}
 	expect(t, report.NoVerdict, "killed", f.StoreBenchmark(benchmark.Unfinished(plan)))
-	expect(t, report.Passed, "finished", f.StoreBenchmark(must(benchmark.Run(t.Context(), plan))(t)))
+	expect(t, report.Passed, "finished", f.StoreBenchmark(runtest.Must(benchmark.Run(t.Context(), plan))(t)))
 	t.Run("without a field", func(t *testing.T) {
 		path := filepath.Join(string(f), "bench.json")
-		for _, r := range removals(decode(t, must(os.ReadFile(path))(t)), nil, "") {
-			expect(t, report.NoVerdict, "without "+r.path, artifacts.WriteJSON(path, r.rest))
+		for part, rest := range runtest.WithoutEachPart(t, runtest.Must(os.ReadFile(path))(t)) {
+			expect(t, report.NoVerdict, "without "+part, artifacts.WriteJSON(path, rest))
 		}
 	})
 	t.Run("failing members", func(t *testing.T) {
-		result, _ := benchmark.Run(drill.WithCollectorHook(t.Context(), func(ctx context.Context, name string) context.Context {
+		result, _ := benchmark.Run(phase.WithCollectorHook(t.Context(), func(ctx context.Context, name string) context.Context {
 			if name == "members" {
-				return failedContext(ctx)
+				return runtest.FailedContext(ctx)
 			}
 			return ctx
 		}), plan)

@@ -1,342 +1,214 @@
 package drill_test
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
-	"fmt"
-	"io/fs"
-	"maps"
-	"os"
-	"path/filepath"
-	"reflect"
-	"slices"
-	"strings"
-	"sync"
 	"testing"
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/drill"
-	"github.com/etcd-drill/etcd-drill/internal/artifacts"
-	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/drill/internal/runtest"
+	"github.com/etcd-drill/etcd-drill/faults"
+	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/harness/identity"
+	"github.com/etcd-drill/etcd-drill/harness/linked"
+	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/internal/sys/etcdtest"
-	"github.com/etcd-drill/etcd-drill/internal/verify"
+	"github.com/etcd-drill/etcd-drill/recovery"
+	"github.com/etcd-drill/etcd-drill/recovery/fetch"
 )
 
-// TestPassedRequiresEvidence lets each workflow pass once. It then removes each part of that run's evidence in turn, and repeats the run
-// with each of its collectors failing in turn.
+// TestPassedRequiresEvidence covers every workflow but the Kubernetes rehearsal, whose own package replaces its kube-apiserver.
 func TestPassedRequiresEvidence(t *testing.T) {
 	etcdtest.SkipIfShort(t)
 	t.Run("benchmark", testBenchmarkRequiresEvidence)
 	for name, run := range workflows() {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			var mu sync.Mutex
-			collectors := map[collector]bool{}
-			opts := testOptions(t)
-			ctx := drill.WithCollectorHook(t.Context(), func(ctx context.Context, name string) context.Context {
-				mu.Lock()
-				defer mu.Unlock()
-				collectors[collector{name: name, history: len(historiesOf(opts.Folder))}] = true
-				return ctx
-			})
-			if result, err := run(ctx, t, opts); err != nil || result.Result() != report.Passed {
-				t.Fatalf("the healthy run did not pass: %v: %+v", err, result.Verdict)
-			}
-			dir := copyRun(t, opts.Folder)
-			if got := resultOf(dir); got != report.Passed || len(collectors) == 0 {
-				t.Fatalf("got %s for the stored run, which has the collectors %v", got, collectors)
-			}
-			histories := historiesOf(dir)
-			if strings.Contains(name, "scenario") && len(histories) != 2 {
-				t.Fatalf("got the histories %q, want 2", histories)
-			}
-			t.Run("without a field", func(t *testing.T) {
-				for _, f := range append(histories, artifacts.Folder(dir)) {
-					removeEachField(t, dir, f, name == "rehearsal" || etcdtest.TestsAll())
-				}
-				if name == "rehearsal" { // the crash test is the same in every workflow
-					removeEachField(t, dir, artifacts.Folder(dir).CrashTest(), etcdtest.TestsAll())
-				}
-			})
-			t.Run("without a file", func(t *testing.T) { removeEachFile(t, dir) })
-			if name != "phases" { // a program that calls the phases writes no report
-				t.Run("without the report", func(t *testing.T) { removeReport(t, dir) })
-			}
-			for c := range collectors {
-				if c.isTestedIn(name) {
-					t.Run("failing "+c.String(), func(t *testing.T) { failCollector(t, run, c) })
-				}
-			}
+			runtest.RequireEvidence(t, name, run)
 		})
 	}
 }
 
-// collector identifies a collector of evidence in one history of a scenario. The history is 0 in any other run.
-type collector struct {
-	name    string
-	history int
-}
-
-func (c collector) String() string {
-	return strings.TrimSuffix(fmt.Sprintf("%s in history %d", c.name, c.history), " in history 0")
-}
-
-// isTestedIn reports whether the named workflow is repeated with this collector failing. Each repetition takes seconds, so CI fails a
-// collector that most workflows share only in the rehearsal.
-func (c collector) isTestedIn(workflow string) bool {
-	isShared := slices.Contains([]string{"backup tools", "own check", "states", "versions"}, c.name)
-	switch {
-	case c.history > 0:
-		return etcdtest.TestsAll() || c == collector{name: "members", history: 1}
-	case workflow == "application restore" && slices.Contains([]string{"keys before the fault", "application"}, c.name):
-		return false // the same as after a restart, which is faster
-	case isShared && workflow != "rehearsal":
-		return etcdtest.TestsAll()
-	}
-	return workflow == "rehearsal" || !slices.Contains([]string{"base", "probes", "compaction"}, c.name)
-}
-
-// historiesOf returns the directories of the histories that a scenario has started.
-func historiesOf(dir string) (histories []artifacts.Folder) {
-	for f := artifacts.Folder(dir); f.ScenarioHistory(len(histories) + 1).Exists(); {
-		histories = append(histories, f.ScenarioHistory(len(histories)+1))
-	}
-	return histories
-}
-
-// resultOf returns the result that `etcd-drill report` shows for a run directory.
-func resultOf(dir string) report.Result {
-	judgement, err := drill.JudgeAgain(dir)
-	if err != nil {
-		return report.NoVerdict
-	}
-	return judgement.Report.Result()
-}
-
-// failCollector repeats a run in which every request of one collector fails.
-func failCollector(t *testing.T, run runFunc, failing collector) {
-	opts := testOptions(t)
-	ctx := drill.WithCollectorHook(t.Context(), func(ctx context.Context, name string) context.Context {
-		if failing != (collector{name: name, history: len(historiesOf(opts.Folder))}) {
-			return ctx
-		}
-		return failedContext(ctx)
-	})
-	if strings.Contains(t.Name(), "observation") {
-		opts.ReadyWithin = time.Second // an observation retries until then
-	}
-	result, err := run(ctx, t, opts)
-	if result.Result() == report.Passed || resultOf(opts.Folder) == report.Passed {
-		t.Errorf("got %s with the error %v, and %s for the stored run; want neither to pass", result.Result(), err, resultOf(opts.Folder))
+// workflows returns the smallest run of each workflow.
+func workflows() map[string]runtest.Run {
+	return map[string]runtest.Run{
+		"rehearsal":    rehearse(""),
+		"runbook test": rehearse("../docs/examples/runbooks/restore.sh"),
+		"interruption": interrupt,
+		"crash point":  crashAtPoint,
+		"backup check of a URL": checkBackup(func(cluster *fetch.Living, _ string) drill.UserBackup {
+			return drill.UserBackup{Living: cluster}
+		}),
+		"backup check --against": checkBackup(func(cluster *fetch.Living, file string) drill.UserBackup {
+			return drill.UserBackup{File: file, Against: cluster}
+		}),
+		"backup check --restored": checkBackup(func(cluster *fetch.Living, file string) drill.UserBackup {
+			return drill.UserBackup{File: file, Restored: cluster}
+		}),
+		"application restore":  rehearseApplication(recovery.RouteRestore),
+		"application restart":  rehearseApplication(recovery.RouteRestart),
+		"observation":          observeRestart,
+		"scenario":             runScenario,
+		"application scenario": runApplicationScenario,
+		"own scenario":         runOwnScenario,
+		"phases":               callPhases,
 	}
 }
 
-// failedContext returns a context in which every request fails.
-func failedContext(ctx context.Context) context.Context {
-	ctx, cancel := context.WithCancelCause(ctx)
-	cancel(errors.New("injected failure"))
-	return ctx
+func rehearse(runbook string) runtest.Run {
+	return func(ctx context.Context, _ *testing.T, opts drill.Options) (drill.Report, error) {
+		s := runtest.SmallSpec()
+		s.Runbook = runbook
+		return drill.Rehearse(ctx, s, opts)
+	}
 }
 
-// removeEachFile removes each file of the run in turn, other than its logs and results. It also removes each history, and the first and
-// the last line of each file of records.
-func removeEachFile(t *testing.T, dir string) {
-	notEvidence := []string{
-		"drill.json", "verdict.json", "report.json", "events.jsonl", "lost.jsonl", "changed-keys.jsonl",
-		"operations.json",
-	}
-	for _, history := range historiesOf(dir) {
-		expectNoVerdictWithout(t, dir, string(history))
-	}
-	err := filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
-		if err != nil || entry.IsDir() || !strings.Contains(entry.Name(), ".json") || slices.Contains(notEvidence, entry.Name()) {
-			return err
-		}
-		expectNoVerdictWithout(t, dir, path)
-		original := must(os.ReadFile(path))(t)
-		lines := slices.Collect(bytes.Lines(original))
-		if filepath.Ext(path) != ".jsonl" || len(lines) == 0 {
-			return nil
-		}
-		for which, rest := range map[string][][]byte{"first": lines[1:], "last": lines[:len(lines)-1]} {
-			if err := os.WriteFile(path, slices.Concat(rest...), 0o600); err != nil {
+func crashAtPoint(ctx context.Context, t *testing.T, opts drill.Options) (drill.Report, error) {
+	runtest.RequireFaultyDisks(ctx, t, opts)
+	s := runtest.SmallSpec()
+	s.Interrupt = spec.InterruptDefragmentation
+	s.InterruptAt = "rename:member/snap/db.tmp*"
+	s.Route = recovery.RouteRestart
+	return drill.Rehearse(ctx, s, opts)
+}
+
+func interrupt(ctx context.Context, t *testing.T, opts drill.Options) (drill.Report, error) {
+	runtest.RequireFaultyDisks(ctx, t, opts)
+	s := runtest.SmallSpec()
+	s.Interrupt = spec.InterruptRunbook
+	return drill.Rehearse(ctx, s, opts)
+}
+
+func rehearseApplication(route recovery.Route) runtest.Run {
+	s := runtest.SmallSpec()
+	s.Route = route
+	return withApplication(s)
+}
+
+// fastElections shortens every start of a cluster.
+const fastElections = "heartbeat-interval=20 election-timeout=200"
+
+// runScenario has two histories. The second restores the first one's backup, so its evidence includes that history's ledger.
+func runScenario(ctx context.Context, _ *testing.T, opts drill.Options) (drill.Report, error) {
+	opts.Verify = nil
+	opts.Goals = drill.Goals{RTO: new(time.Hour), MaxLost: new(int64(1e9))}
+	s := runtest.ScenarioSpec(1, "backup: a; kill: all; restore: a; restore: a")
+	s.EtcdFlags = fastElections
+	return drill.Rehearse(ctx, s, opts)
+}
+
+func runApplicationScenario(ctx context.Context, t *testing.T, opts drill.Options) (drill.Report, error) {
+	opts.Goals = drill.Goals{RTO: new(time.Hour)}
+	s := runtest.ScenarioSpec(1, "app: change; backup: a; kill: all; restore: a; app: change; backup: b; restore: b")
+	return withApplication(s)(ctx, t, opts)
+}
+
+// withApplication returns a run of the spec with an application that writes two keys.
+func withApplication(s drill.Spec) runtest.Run {
+	return func(ctx context.Context, _ *testing.T, opts drill.Options) (drill.Report, error) {
+		s.EtcdFlags = fastElections
+		s.App = &drill.App{Name: "test", Timeout: time.Minute}
+		opts.Verify = nil // the other workflows cover it
+		opts.App = func(ctx context.Context, step string, cluster drill.Recovered) error {
+			if step != "start" && step != "change" {
+				return ctx.Err()
+			}
+			client, err := harness.Dial(cluster.Endpoints[0], harness.Access{Direct: true})
+			if err != nil {
 				return err
 			}
-			if resultOf(dir) == report.Passed {
-				t.Errorf("the run passes without the %s line of %s", which, strings.TrimPrefix(path, dir))
-			}
+			_, err = client.Put(ctx, step, "value")
+			return errors.Join(err, client.Close())
 		}
-		return os.WriteFile(path, original, 0o600)
-	})
+		return drill.Rehearse(ctx, s, opts)
+	}
+}
+
+// callPhases restores and verifies a cluster with the public phases.
+func callPhases(ctx context.Context, t *testing.T, opts drill.Options) (drill.Report, error) {
+	d, err := drill.Open(ctx, runtest.SmallSpec(), opts)
+	t.Cleanup(func() { _ = d.Close(ctx) })
 	if err != nil {
 		t.Fatal(err)
 	}
-}
-
-// expectNoVerdictWithout checks that the run in dir has no verdict while a file or directory is missing.
-func expectNoVerdictWithout(t *testing.T, dir, path string) {
-	t.Helper()
-	if err := os.Rename(path, path+".away"); err != nil {
+	cluster := runtest.Must(d.Start(ctx))(t)
+	workload := runtest.Must(d.StartLoad(ctx, cluster, drill.Mixed))(t)
+	if err := workload.AwaitFilled(ctx); err != nil {
 		t.Fatal(err)
 	}
-	if got := resultOf(dir); got != report.NoVerdict {
-		t.Errorf("without %s: got %s, want no verdict", strings.TrimPrefix(path, dir), got)
-	}
-	if err := os.Rename(path+".away", path); err != nil {
+	r := drill.Recovery{Source: runtest.Must(d.Backup(ctx, cluster))(t)}
+	if err := workload.AwaitMore(ctx, 10); err != nil {
 		t.Fatal(err)
 	}
+	r.Outage = runtest.Must(d.Inject(ctx, cluster, faults.Kill(faults.All)))(t)
+	r.Ledger = runtest.Must(workload.Stop(ctx))(t)
+	r.Down = runtest.Must(d.StopAll(ctx, r.Outage))(t)
+	r.Plan = runtest.Must(d.Plan(r.Source, r.Down, identity.FreshToken()))(t)
+	r.Restored = runtest.Must(d.Restore(ctx, r.Plan))(t)
+	verdict, err := d.Verify(ctx, r)
+	return drill.Report{Verdict: verdict}, err
 }
 
-// removeReport removes the files that describe the run, and the report's steps, targets and time, in turn. It then leaves what a run leaves
-// if it is killed between its verdict and its report.
-func removeReport(t *testing.T, dir string) {
-	dir = copyRun(t, dir)
-	for _, name := range []string{"report.json", "drill.json", "events.jsonl", "scenario.yaml"} {
-		if _, err := os.Stat(filepath.Join(dir, name)); err == nil || name == "report.json" {
-			expectNoVerdictWithout(t, dir, filepath.Join(dir, name))
-		}
-	}
-	path := filepath.Join(dir, "report.json")
-	for _, r := range removals(decode(t, must(os.ReadFile(path))(t)), nil, "") {
-		isStep := strings.HasPrefix(r.path, ".scenario.steps[") && strings.Count(r.path, ".") == 2
-		if !isStep && !strings.HasPrefix(r.path, ".targets") && r.path != ".rto.totalNanoseconds" {
-			continue
-		}
-		if err := artifacts.WriteJSON(path, r.rest); err != nil {
-			t.Fatal(err)
-		}
-		if got := resultOf(dir); got != report.NoVerdict {
-			t.Errorf("without %s in report.json: got %s, want no verdict", r.path, got)
-		}
-	}
-	f := artifacts.Folder(dir)
-	var evidence verify.Evidence
-	err := errors.Join(os.Remove(path), os.Remove(filepath.Join(dir, "report.html")), os.Remove(filepath.Join(dir, "junit.xml")),
-		artifacts.ReadJSON(f.Evidence(), &evidence))
-	if err := errors.Join(err, f.WriteEvidence(evidence)); err != nil {
+// usersCluster returns a running cluster and the drill that started it.
+func usersCluster(t *testing.T) (*drill.Drill, *harness.Cluster) {
+	d, err := drill.Open(t.Context(), runtest.SmallSpec(), runtest.Options(t))
+	t.Cleanup(func() { _ = d.Close(t.Context()) })
+	if err != nil {
 		t.Fatal(err)
 	}
-	if got := resultOf(dir); got != report.NoVerdict {
-		t.Errorf("killed before the report: got %s, want no verdict", got)
+	return d, runtest.Must(d.Start(t.Context()))(t)
+}
+
+func endpointsOf(t *testing.T, cluster *harness.Cluster) []string {
+	return []string{runtest.Must(cluster.Members()[0].Endpoint(t.Context()))(t).Client}
+}
+
+// checkBackup returns a check of the backup that choose describes, given a running cluster and a snapshot of it.
+func checkBackup(choose func(cluster *fetch.Living, file string) drill.UserBackup) runtest.Run {
+	return func(ctx context.Context, t *testing.T, opts drill.Options) (drill.Report, error) {
+		d, cluster := usersCluster(t)
+		client := runtest.Must(cluster.Members()[0].Dial(t.Context(), harness.Patient))(t)
+		runtest.Must(client.Put(t.Context(), "key", "value"))(t)
+		_ = client.Close()
+		source := runtest.Must(d.Backup(t.Context(), cluster))(t)
+		living := &fetch.Living{Endpoints: endpointsOf(t, cluster)}
+		backup := choose(living, source.Path)
+		if backup.Restored != nil {
+			outage := runtest.Must(d.Inject(t.Context(), cluster, faults.Kill(faults.All)))(t)
+			plan := runtest.Must(d.Plan(source, runtest.Must(d.StopAll(t.Context(), outage))(t), identity.FreshToken()))(t)
+			living.Endpoints = endpointsOf(t, runtest.Must(d.Restore(t.Context(), plan))(t).Cluster)
+		}
+		s := drill.Spec{Members: 1, UserBackup: &backup}
+		if backup.Against != nil {
+			s.BumpRevision = 1000 // adds the check of the watches
+		}
+		return drill.Rehearse(ctx, s, opts)
 	}
 }
 
-// decode returns a JSON document with its numbers unchanged.
-func decode(t *testing.T, text []byte) (document any) {
-	t.Helper()
-	decoder := json.NewDecoder(bytes.NewReader(text))
-	decoder.UseNumber()
-	if err := decoder.Decode(&document); err != nil {
-		t.Fatal(err)
-	}
-	return document
+func observeRestart(ctx context.Context, t *testing.T, opts drill.Options) (drill.Report, error) {
+	_, cluster := usersCluster(t)
+	member := cluster.Members()[0]
+	config := drill.Observed{Endpoints: endpointsOf(t, cluster), Folder: opts.Folder, CompleteWithin: opts.ReadyWithin}
+	observation := runtest.Must(drill.Observe(t.Context(), config))(t)
+	defer observation.Close(t.Context()) //nolint:errcheck // the cluster is removed anyway
+	_, _ = observation.During(ctx, func(ctx context.Context) error {
+		_, err := member.Stop(ctx, time.Minute)
+		if err := errors.Join(err, member.Start(ctx)); err != nil {
+			return err
+		}
+		return member.AwaitReady(ctx, cluster.ID(), time.Minute)
+	})
+	return observation.Report(ctx)
 }
 
-// removeEachField removes each field and list item in turn from the evidence in f, which belongs to the run in dir. It also stores the
-// evidence anew without each decisive field, as a run would that failed to record the field. Unless nested is set, it removes
-// only the top-level fields.
-func removeEachField(t *testing.T, dir string, f artifacts.Folder, nested bool) {
-	for path, typ := range map[string]reflect.Type{
-		f.Evidence():    reflect.TypeFor[verify.Evidence](),
-		f.Interrupted(): reflect.TypeFor[[]verify.Interruption](),
-	} {
-		original, err := os.ReadFile(path)
-		if errors.Is(err, fs.ErrNotExist) && path == f.Interrupted() {
-			continue
-		}
-		for _, r := range removals(decode(t, must(original, err)(t)), typ, "") {
-			if r.isNested() && !nested {
-				continue
-			}
-			if err := artifacts.WriteJSON(path, r.rest); err != nil {
-				t.Fatal(err)
-			}
-			if got := resultOf(dir); got != report.NoVerdict {
-				t.Errorf("without %s in %s: got %s, want no verdict", r.path, strings.TrimPrefix(path, dir), got)
-			}
-			if path == f.Evidence() && isDecisive(r.field) && !r.empty {
-				var evidence verify.Evidence
-				if err := errors.Join(artifacts.ReadJSON(path, &evidence), f.WriteEvidence(evidence)); err != nil {
-					t.Fatal(err)
-				}
-				if resultOf(dir) == report.Passed && !isWaived(evidence, r.field) {
-					t.Errorf("a run that never recorded %s (%s) passes", r.field, r.path)
-				}
-			}
-		}
-		if err := os.WriteFile(path, original, 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-}
-
-// removal is a JSON document without one of its parts.
-type removal struct {
-	path  string
-	field string // the Go field of the part, as in "Evidence.Ran"; empty for an item of a list or map
-	empty bool   // the part had its zero value
-	rest  any
-}
-
-func (r removal) isNested() bool { return strings.Count(r.path, ".") > 1 }
-
-// removals returns the document without each of its fields in turn, and without the last item of each list. typ is the document's Go type,
-// or nil if it is unknown.
-func removals(document any, typ reflect.Type, path string) (all []removal) {
-	for typ != nil && typ.Kind() == reflect.Pointer {
-		typ = typ.Elem()
-	}
-	switch document := document.(type) {
-	case []any:
-		last := len(document) - 1
-		if last < 0 {
-			return nil
-		}
-		if typ != nil {
-			typ = typ.Elem()
-		}
-		path = fmt.Sprintf("%s[%d]", path, last)
-		all = append(all, removal{path: path, rest: document[:last]})
-		for _, r := range removals(document[last], typ, path) {
-			r.rest = append(slices.Clone(document[:last]), r.rest)
-			all = append(all, r)
-		}
-	case map[string]any:
-		for name, value := range document {
-			field, fieldType := fieldFor(typ, name)
-			rest := maps.Clone(document)
-			delete(rest, name)
-			all = append(all, removal{path: path + "." + name, field: field, empty: isEmpty(value), rest: rest})
-			for _, r := range removals(value, fieldType, path+"."+name) {
-				changed := maps.Clone(document)
-				changed[name] = r.rest
-				r.rest = changed
-				all = append(all, r)
-			}
-		}
-	}
-	return all
-}
-
-// isEmpty reports whether a JSON value holds nothing but zero values.
-func isEmpty(value any) bool {
-	if fields, ok := value.(map[string]any); ok {
-		return !slices.ContainsFunc(slices.Collect(maps.Values(fields)), func(v any) bool { return !isEmpty(v) })
-	}
-	return slices.Contains([]string{"<nil>", "", "0", "false", "0001-01-01T00:00:00Z"}, fmt.Sprint(value))
-}
-
-// fieldFor returns the name and type of the struct field with the given JSON name.
-func fieldFor(typ reflect.Type, jsonName string) (string, reflect.Type) {
-	if typ == nil || typ.Kind() != reflect.Struct {
-		return "", nil
-	}
-	for field := range typ.Fields() {
-		if name, _, _ := strings.Cut(field.Tag.Get("json"), ","); name == jsonName {
-			return typ.Name() + "." + field.Name, field.Type
-		}
-	}
-	return "", nil
+func runOwnScenario(ctx context.Context, _ *testing.T, opts drill.Options) (drill.Report, error) {
+	opts.Verify = nil
+	opts.Embedded = linked.Etcd().Program
+	s := runtest.ScenarioSpec(1, "backup: a; kill: all; restore: a; restore: a")
+	s.EtcdFlags = fastElections
+	s.BackupCommand = "../docs/examples/recovery/save.sh"
+	s.RestoreCommand = "../docs/examples/recovery/restore-member.sh"
+	return drill.Rehearse(ctx, s, opts)
 }

@@ -19,20 +19,20 @@ const configMapsPerChange = 10
 
 // KubernetesRehearsal is the workflow in which a kube-apiserver, and a client that caches all its objects, keep running while their etcd
 // cluster is lost and restored.
-type KubernetesRehearsal struct {
+type kubernetesRehearsal struct {
 	phase.State
-	APIServer *report.APIServer // nil until the kube-apiserver has been checked
+	apiServer *report.APIServer // nil until the kube-apiserver has been checked
 }
 
-func (k *KubernetesRehearsal) Run(ctx context.Context) error {
+func (k *kubernetesRehearsal) Run(ctx context.Context) error {
 	if err := k.restoreUnderAPIServer(ctx); err != nil {
 		return err
 	}
-	return k.VerifyData(ctx)
+	return k.verifyData(ctx)
 }
 
 // VerifyData compares the restored members with the backup, and runs the checks that follow.
-func (k *KubernetesRehearsal) VerifyData(ctx context.Context) error {
+func (k *kubernetesRehearsal) verifyData(ctx context.Context) error {
 	evidence := k.Recovery.Evidence(k.Drill.Required, k.Recovery.IdentityAfterOutage())
 	evidence.Witness = verify.BySource
 	_, err := k.Drill.RestoreReading(k.Recovery).ReadInto(ctx, &evidence)
@@ -48,15 +48,15 @@ func (k *KubernetesRehearsal) VerifyData(ctx context.Context) error {
 	return k.RunCrashTest(ctx, phase.GeneratedData)
 }
 
-func (k *KubernetesRehearsal) Report(runErr error) report.Report {
+func (k *kubernetesRehearsal) Report(runErr error) report.Report {
 	out := k.NewReport(runErr)
-	out.APIServer = k.APIServer
+	out.APIServer = k.apiServer
 	return k.FinishReport(out, runErr)
 }
 
 // restoreUnderAPIServer starts etcd and the kube-apiserver, changes objects after a backup, restores that backup, and checks what the
 // kube-apiserver and its client then see. The kube-apiserver is stopped when it returns.
-func (k *KubernetesRehearsal) restoreUnderAPIServer(ctx context.Context) (err error) {
+func (k *kubernetesRehearsal) restoreUnderAPIServer(ctx context.Context) (err error) {
 	d := k.Drill
 	cluster, err := d.Start(ctx)
 	if err != nil {
@@ -66,7 +66,7 @@ func (k *KubernetesRehearsal) restoreUnderAPIServer(ctx context.Context) (err er
 		return err
 	}
 	opts := apiserver.Options{Server: d.Spec.Kubernetes.Server, Encryption: d.Spec.Kubernetes.Encryption}
-	server, err := d.ApiServerEnv().Start(ctx, cluster, opts)
+	server, err := d.APIServerEnv().Start(ctx, cluster, opts)
 	if err != nil {
 		return err
 	}
@@ -77,17 +77,17 @@ func (k *KubernetesRehearsal) restoreUnderAPIServer(ctx context.Context) (err er
 	if _, err := server.Compare(ctx, cluster); err != nil {
 		return fmt.Errorf("compare objects before the outage: %w", err)
 	}
-	if err := k.FailAndRestore(ctx, cluster); err != nil {
+	if err := k.failAndRestore(ctx, cluster); err != nil {
 		return err
 	}
-	if k.APIServer, err = server.Judge(phase.Collecting(ctx, "kubernetes"), k.Recovery.Restored.Cluster); err != nil {
+	if k.apiServer, err = server.Judge(phase.Collecting(ctx, "kubernetes"), k.Recovery.Restored.Cluster); err != nil {
 		return err
 	}
-	return errors.Join(server.Stop(), d.Events.Emit(artifacts.EventKubernetesAnswered, "%s", phase.Count(k.APIServer.Objects, "object")))
+	return errors.Join(server.Stop(), d.Events.Emit(artifacts.EventKubernetesAnswered, "%s", phase.Count(k.apiServer.Objects, "object")))
 }
 
 // backUpAndChange saves a snapshot, and then creates, updates and deletes ConfigMaps, so that the restore reverts each kind of change.
-func (k *KubernetesRehearsal) backUpAndChange(ctx context.Context, cluster *harness.Cluster, configMaps apiserver.ConfigMaps) error {
+func (k *kubernetesRehearsal) backUpAndChange(ctx context.Context, cluster *harness.Cluster, configMaps apiserver.ConfigMaps) error {
 	err := errors.Join(
 		configMaps.Create(ctx, "changed", configMapsPerChange),
 		configMaps.Create(ctx, "deleted", configMapsPerChange),
@@ -106,7 +106,7 @@ func (k *KubernetesRehearsal) backUpAndChange(ctx context.Context, cluster *harn
 }
 
 // FailAndRestore injects the fault and restores the cluster from the snapshot.
-func (k *KubernetesRehearsal) FailAndRestore(ctx context.Context, cluster *harness.Cluster) (err error) {
+func (k *kubernetesRehearsal) failAndRestore(ctx context.Context, cluster *harness.Cluster) (err error) {
 	d := k.Drill
 	rec := &k.Recovery
 	if rec.Outage, err = d.Inject(ctx, cluster, d.Fault); err != nil {

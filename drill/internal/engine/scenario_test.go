@@ -1,4 +1,4 @@
-package drill_test
+package engine_test
 
 import (
 	"context"
@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/drill"
+	"github.com/etcd-drill/etcd-drill/drill/internal/runtest"
 	"github.com/etcd-drill/etcd-drill/faults"
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
@@ -17,38 +18,11 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// scenarioSpec returns a small spec with the given steps, which are separated by semicolons. Without steps, it is a rehearsal's.
-func scenarioSpec(members int, steps string) drill.Spec {
-	s := drill.DefaultSpec()
-	s.Members = members
-	s.Keys = 20
-	s.Workers = 4
-	if steps != "" {
-		s.Scenario = "steps:\n- " + strings.ReplaceAll(steps, "; ", "\n- ")
-	}
-	return s
-}
-
-func scenarioOptions(t *testing.T) drill.Options {
-	opts := testOptions(t)
-	opts.Verify = nil
-	return opts
-}
-
-func mustPass(t *testing.T, s drill.Spec, opts drill.Options) drill.Report {
-	t.Helper()
-	result, err := drill.Rehearse(t.Context(), s, opts)
-	if err != nil || result.Result() != report.Passed {
-		t.Fatalf("%s did not pass: %v: %+v", result.Title, err, result.Verdict.Findings)
-	}
-	return result
-}
-
 func TestScenarioChoosesTheNewestOfMembersThatAreDown(t *testing.T) {
 	etcdtest.SkipIfShort(t)
 	t.Parallel()
 	const steps = "stop: m1; writes: 100; wait: 1s; kill: all; copy-db: a; recover: force-new-cluster"
-	result := mustPass(t, scenarioSpec(3, steps), scenarioOptions(t))
+	result := runtest.MustPass(t, runtest.ScenarioSpec(3, steps), runtest.ScenarioOptions(t))
 	for _, step := range result.Scenario.Steps[4:6] {
 		if len(step.Members) != 1 || step.Members[0] == "m1" {
 			t.Errorf("%s chose %v, but m1 lacks 100 writes", step.Text, step.Members)
@@ -59,9 +33,9 @@ func TestScenarioChoosesTheNewestOfMembersThatAreDown(t *testing.T) {
 func TestScenarioReplayMustKeepWhatAStoppedMemberHad(t *testing.T) {
 	etcdtest.SkipIfShort(t)
 	t.Parallel()
-	opts := scenarioOptions(t)
-	result := mustPass(t, scenarioSpec(3, "backup: a; writes: 100; stop: all; wipe: [m1, m2]; recover: replay"), opts)
-	demands := readEvidence(t, artifacts.Folder(opts.Folder).ScenarioHistory(1)).Demands
+	opts := runtest.ScenarioOptions(t)
+	result := runtest.MustPass(t, runtest.ScenarioSpec(3, "backup: a; writes: 100; stop: all; wipe: [m1, m2]; recover: replay"), opts)
+	demands := runtest.ReadEvidence(t, artifacts.Folder(opts.Folder).ScenarioHistory(1)).Demands
 	if replayed := result.Scenario.Recoveries()[0].RestorePoint; !demands.NoLoss && demands.KeptThrough != replayed {
 		t.Errorf("got %+v; want the writes up to revision %d to be demanded", demands, replayed)
 	}
@@ -71,7 +45,7 @@ func TestScenarioRecoversWhenAnAlarmIsDisarmed(t *testing.T) {
 	etcdtest.SkipIfShort(t)
 	t.Parallel()
 	const steps = "request: alarm-nospace; kill: all; heal: all; kill: all; heal: all; request: alarm-disarm"
-	result := mustPass(t, scenarioSpec(1, steps), scenarioOptions(t))
+	result := runtest.MustPass(t, runtest.ScenarioSpec(1, steps), runtest.ScenarioOptions(t))
 	ran := result.Scenario.Steps
 	if first := slices.IndexFunc(ran, func(step report.ScenarioStep) bool { return step.Recovery != nil }); first != 5 {
 		t.Fatalf("step %d recovered the cluster; want step 6", first+1)
@@ -84,9 +58,9 @@ func TestScenarioRecoversWhenAnAlarmIsDisarmed(t *testing.T) {
 func TestScenarioDoesNotProlongAShortOutage(t *testing.T) {
 	etcdtest.SkipIfShort(t)
 	t.Parallel()
-	opts := scenarioOptions(t)
-	mustPass(t, scenarioSpec(2, "kill: m1; wait: 100ms; heal: all"), opts)
-	if outage := readEvidence(t, artifacts.Folder(opts.Folder).ScenarioHistory(1)).Outage; outage.Observed > 0 {
+	opts := runtest.ScenarioOptions(t)
+	runtest.MustPass(t, runtest.ScenarioSpec(2, "kill: m1; wait: 100ms; heal: all"), opts)
+	if outage := runtest.ReadEvidence(t, artifacts.Folder(opts.Folder).ScenarioHistory(1)).Outage; outage.Observed > 0 {
 		t.Errorf("an outage of 100ms was observed for %s", outage.Observed)
 	}
 }
@@ -96,13 +70,13 @@ func TestScenarioRecordsItsMembersAndTheStepsThatDidNotRun(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	opts := scenarioOptions(t)
+	opts := runtest.ScenarioOptions(t)
 	opts.Notify = func(event drill.Event) {
 		if strings.HasPrefix(event.Text, "step 4,") {
 			cancel()
 		}
 	}
-	result, _ := drill.Rehearse(ctx, scenarioSpec(1, "backup: a; wipe: m1; restore: a; wait: 1m; kill: m1"), opts)
+	result, _ := drill.Rehearse(ctx, runtest.ScenarioSpec(1, "backup: a; wipe: m1; restore: a; wait: 1m; kill: m1"), opts)
 	var got []string
 	for _, change := range result.Scenario.MemberChanges {
 		got = append(got, strings.Join(append([]string{change.Member, string(change.State)}, change.Faults...), " "))
@@ -118,14 +92,14 @@ func TestScenarioRecordsItsMembersAndTheStepsThatDidNotRun(t *testing.T) {
 func TestScenarioDeletesVerifiedData(t *testing.T) {
 	etcdtest.SkipIfShort(t)
 	t.Parallel()
-	opts := scenarioOptions(t)
+	opts := runtest.ScenarioOptions(t)
 	most := 0
 	opts.Notify = func(event drill.Event) {
 		if event.Name == drill.EventRestored {
-			most = max(most, len(must(filepath.Glob(filepath.Join(opts.Folder, "work", "*", "*", "data", "member")))(t)))
+			most = max(most, len(runtest.Must(filepath.Glob(filepath.Join(opts.Folder, "work", "*", "*", "data", "member")))(t)))
 		}
 	}
-	mustPass(t, scenarioSpec(1, "backup: a; wipe: all; restore: a; restore: a"), opts)
+	runtest.MustPass(t, runtest.ScenarioSpec(1, "backup: a; wipe: all; restore: a; restore: a"), opts)
 	if most != 2 {
 		t.Errorf("up to %d data directories existed after a restore; want those of the old and the new member", most)
 	}
@@ -134,27 +108,27 @@ func TestScenarioDeletesVerifiedData(t *testing.T) {
 func TestDiskHangsWhileTheApplicationIsIdle(t *testing.T) {
 	etcdtest.SkipIfShort(t)
 	t.Parallel()
-	flags := scenarioSpec(1, "")
+	flags := runtest.ScenarioSpec(1, "")
 	flags.Fault = "hang-disk"
 	flags.Lose = faults.All
 	flags.Quiet = time.Second // etcd has then committed the application's write to its database
 	flags.Route = recovery.RouteRestart
-	for name, s := range map[string]drill.Spec{"flags": flags, "steps": scenarioSpec(3, "app: change; wait: 1s; hang-disk: m2")} {
+	for name, s := range map[string]drill.Spec{"flags": flags, "steps": runtest.ScenarioSpec(3, "app: change; wait: 1s; hang-disk: m2")} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			opts := scenarioOptions(t)
-			requireFaultyDisks(t.Context(), t, opts)
+			opts := runtest.ScenarioOptions(t)
+			runtest.RequireFaultyDisks(t.Context(), t, opts)
 			s.App = &drill.App{Name: "test", Timeout: time.Minute}
 			opts.App = func(ctx context.Context, step string, cluster drill.Recovered) error {
 				if step != "change" {
 					return nil
 				}
-				client := must(harness.Dial(cluster.Endpoints[0], harness.Access{Direct: true}))(t)
+				client := runtest.Must(harness.Dial(cluster.Endpoints[0], harness.Access{Direct: true}))(t)
 				defer client.Close() //nolint:errcheck // the request has completed
 				_, err := client.Put(ctx, "key", "value")
 				return err
 			}
-			mustPass(t, s, opts)
+			runtest.MustPass(t, s, opts)
 		})
 	}
 }

@@ -3,7 +3,6 @@ package phase
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"slices"
 	"time"
@@ -13,68 +12,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/collect"
 	"github.com/etcd-drill/etcd-drill/internal/report"
-	"github.com/etcd-drill/etcd-drill/internal/spec"
-	"github.com/etcd-drill/etcd-drill/internal/sys/exitcause"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
-
-// Workflow is one kind of run: a sequence of Drill phases with its own state.
-type Workflow interface {
-	// Run executes the phases. If it succeeds, the run has a verdict.
-	Run(ctx context.Context) error
-	// Judge records the incidents that the members' state and runErr reveal. It returns nil if an incident explains the error.
-	Judge(ctx context.Context, runErr error) error
-	// ExplainHang follows judge, which was given runErr and returned err. It returns err, possibly with an explanation.
-	ExplainHang(ctx context.Context, runErr, err error) error
-	// Report describes the run as far as it got.
-	Report(runErr error) report.Report
-	// RecordSupplements adds the checks in the run's report that do not describe the data to the evidence.
-	RecordSupplements(report.Report) error
-}
-
-// policy holds the behavior of the phases that depends on the workflow. The zero value is the policy of a rehearsal.
-type policy struct {
-	// externalRecovery is set if a script or a person recovers the cluster. They may stop members and modify any data directory.
-	externalRecovery bool
-	// copyBackup is set if the runbook receives a copy of the backup, which it may modify.
-	copyBackup bool
-	// untimed is set if the run does not measure a recovery time.
-	untimed bool
-	// discardData is set if the data directories do not help to explain a failure.
-	discardData bool
-	// LargeBackup is set once the user's backup is known to be large. See collect.Reader.Large.
-	LargeBackup bool
-	// compressEvidence is set for the runs of a backup job, which accumulate.
-	compressEvidence bool
-	// tolerateKnownBugs is set if a runbook or a backup is under test, rather than the etcd build. See verify.Clients.
-	tolerateKnownBugs bool
-	// noReaders is set if the workload only writes.
-	noReaders bool
-	// OwnWorkload is set if the user's application replaces the workload. The first write after a recovery then changes no key.
-	OwnWorkload bool
-	// AdvisesFlags is set if the steps of a test come through the command, whose errors must name flags instead of Go fields and methods.
-	AdvisesFlags bool
-}
-
-// Advice returns the remedy that suits the way in which the run was started.
-func (p policy) Advice(inGo, withFlags string) string {
-	if p.AdvisesFlags {
-		return withFlags
-	}
-	return inGo
-}
-
-func policyFor(s spec.Spec) policy {
-	return policy{
-		externalRecovery:  s.Runbook != "",
-		copyBackup:        s.Runbook != "" && s.BackupCommand == "",
-		OwnWorkload:       s.App != nil,
-		untimed:           s.Interrupt != "",
-		discardData:       s.Interrupt.IsProcedure(),
-		compressEvidence:  s.UserBackup != nil && spec.SavedFrom(s.UserBackup) != nil,
-		tolerateKnownBugs: s.Runbook != "" || s.UserBackup != nil,
-	}
-}
 
 // State is the state that all workflows share. It provides the default judge and report methods.
 type State struct {
@@ -204,14 +143,6 @@ func (s *State) UpdateVerdict(verdict verify.Verdict, err error) error {
 	return err
 }
 
-// Count formats a number with a noun in the singular or plural.
-func Count[N int | int64](n N, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
-}
-
 // Violation returns the error for a misbehavior of etcd, which fails the scenario.
 func Violation(kind verify.Kind, text string) error {
 	findings := []verify.Finding{{Kind: kind, Outcome: verify.Damaged, Text: text}}
@@ -225,48 +156,4 @@ func (s *State) recordViolation(err error) error {
 		return s.Record(violation.Incident)
 	}
 	return err
-}
-
-// Execute runs the workflow, unless opening the drill failed with err. It then closes the drill and writes the report.
-func (d *Drill) Execute(ctx context.Context, w Workflow, err error) (report.Report, error) {
-	canceledAt := recordCancelTime(ctx)
-	if err == nil {
-		err = w.Run(ctx)
-	}
-	err = d.logCancellation(canceledAt(), err)
-	err = w.ExplainHang(ctx, err, exitcause.ExplainLimit(w.Judge(ctx, err)))
-	err = errors.Join(err, w.RecordSupplements(w.Report(err)))
-	// Close needs the result to decide whether to keep the data. The report is built again afterwards to include Close's errors.
-	d.failed = w.Report(err).Result() == report.Failed
-	err = errors.Join(err, d.Close(ctx))
-	out := w.Report(err)
-	if d.Folder.Exists() {
-		err = errors.Join(err, d.Folder.WriteReport(out))
-	}
-	return out, err
-}
-
-// recordCancelTime returns a function that reports when ctx was canceled, or the zero time if it has not been. Call the function once.
-func recordCancelTime(ctx context.Context) func() time.Time {
-	canceled := make(chan time.Time, 1)
-	stop := context.AfterFunc(ctx, func() { canceled <- time.Now() })
-	return func() time.Time {
-		if stop() {
-			return time.Time{}
-		}
-		return <-canceled
-	}
-}
-
-// logCancellation logs the time at which a timeout or the user stopped an unfinished run. The report derives a lower bound for the recovery
-// time from it. Nothing is logged if the disk is full, because no recovery could have succeeded then. logCancellation returns runErr joined
-// with any error of its own.
-func (d *Drill) logCancellation(canceledAt time.Time, runErr error) error {
-	if canceledAt.IsZero() || runErr == nil || d.Policy.untimed || !d.Folder.Exists() {
-		return runErr
-	}
-	if err := spec.CheckDiskNotFull(string(d.Folder)); err != nil {
-		return errors.Join(runErr, err)
-	}
-	return errors.Join(runErr, d.Events.EmitAt(canceledAt, artifacts.EventGaveUp, ""))
 }

@@ -1,10 +1,11 @@
-package drill_test
+package engine_test
 
 import (
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/etcd-drill/etcd-drill/drill/internal/runtest"
 	"github.com/etcd-drill/etcd-drill/internal/sys/etcdtest"
 )
 
@@ -26,10 +27,10 @@ func TestScenarioRecoversDuringAnAlarm(t *testing.T) {
 		}
 		t.Run(test.steps, func(t *testing.T) {
 			t.Parallel()
-			s := scenarioSpec(3, test.steps)
+			s := runtest.ScenarioSpec(3, test.steps)
 			s.EtcdFlags = "quota-backend-bytes=4000000"
 			var got []string
-			for _, recovered := range mustPass(t, s, scenarioOptions(t)).Scenario.Recoveries() {
+			for _, recovered := range runtest.MustPass(t, s, runtest.ScenarioOptions(t)).Scenario.Recoveries() {
 				_, disarmed, _ := strings.Cut(strings.Join(recovered.Plan.Warnings, "\n"), "rejected writes until the ")
 				alarm, _, _ := strings.Cut(disarmed, " ")
 				got = append(got, alarm)

@@ -2,8 +2,10 @@ package check
 
 import (
 	"context"
+	"errors"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/etcd-drill/etcd-drill/drill/internal/phase"
@@ -22,5 +24,12 @@ func TestTimeRestoreKeepsADirectoryThatItRejected(t *testing.T) {
 	}
 	if _, err := os.Stat(file); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestTimeRestoreRequiresABackup(t *testing.T) {
+	_, err := TimeRestore(t.Context(), spec.DefaultSpec(), phase.Options{})
+	if !errors.Is(err, spec.ErrUsage) || !strings.Contains(err.Error(), "UserBackup") {
+		t.Errorf("got %v, want a usage error about UserBackup", err)
 	}
 }

@@ -1,4 +1,4 @@
-package drill_test
+package engine_test
 
 import (
 	"errors"
@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/etcd-drill/etcd-drill/drill"
+	"github.com/etcd-drill/etcd-drill/drill/internal/runtest"
 	"github.com/etcd-drill/etcd-drill/harness/release"
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/sys/etcdtest"
@@ -18,12 +19,12 @@ import (
 func TestScenarioChangesBuildsAndFlags(t *testing.T) {
 	etcdtest.SkipIfShort(t)
 	t.Parallel()
-	s := scenarioSpec(1, "backup: a; upgrade: all; restart: {members: all, etcd-flag: [max-wals=7]}; "+
+	s := runtest.ScenarioSpec(1, "backup: a; upgrade: all; restart: {members: all, etcd-flag: [max-wals=7]}; "+
 		"downgrade: {members: all, by: replacement}; wipe: all; restore: {name: a, etcd: original}; upgrade: all")
 	s.RestoreEtcd = release.Default
 	s.EtcdFlags = "strict-reconfig-check=false"
-	opts := scenarioOptions(t)
-	result := mustPass(t, s, opts)
+	opts := runtest.ScenarioOptions(t)
+	result := runtest.MustPass(t, s, opts)
 
 	// Each change of a build or a flag gives the member a new node, which has a log of its own.
 	logs, err := filepath.Glob(artifacts.Folder(opts.Folder).EtcdLog("m*"))
@@ -47,7 +48,7 @@ func TestScenarioChangesBuildsAndFlags(t *testing.T) {
 	if !slices.Equal(starts, want) {
 		t.Errorf("got the nodes %q, want %q", starts, want)
 	}
-	rollout := readEvidence(t, artifacts.Folder(opts.Folder)).Scenario.Rollout
+	rollout := runtest.ReadEvidence(t, artifacts.Folder(opts.Folder)).Scenario.Rollout
 	isPassed := func(r verify.Result) bool {
 		return r.Check == verify.CheckRollout && r.Subject == "m2" && r.State == verify.Passed
 	}
@@ -62,10 +63,10 @@ func TestScenarioChangesBuildsAndFlags(t *testing.T) {
 func TestScenarioRejectsAFlagThatABuildLacksBeforeItStarts(t *testing.T) {
 	etcdtest.SkipIfShort(t)
 	t.Parallel()
-	s := scenarioSpec(1, "upgrade: all")
+	s := runtest.ScenarioSpec(1, "upgrade: all")
 	s.RestoreEtcd = release.Default
 	s.EtcdFlags = "enable-v2=true"
-	opts := scenarioOptions(t)
+	opts := runtest.ScenarioOptions(t)
 	opts.Notify = func(event drill.Event) {
 		if event.Name == drill.EventStarting {
 			t.Error("a cluster was started")
@@ -79,9 +80,9 @@ func TestScenarioRejectsAFlagThatABuildLacksBeforeItStarts(t *testing.T) {
 func TestScenarioSaysWhichMembersItUpgraded(t *testing.T) {
 	etcdtest.SkipIfShort(t)
 	t.Parallel()
-	s := scenarioSpec(3, "pause: m1; upgrade: [m1, m2]")
+	s := runtest.ScenarioSpec(3, "pause: m1; upgrade: [m1, m2]")
 	s.RestoreEtcd = release.Default
-	result := mustPass(t, s, scenarioOptions(t))
+	result := runtest.MustPass(t, s, runtest.ScenarioOptions(t))
 	if actions := result.Scenario.Steps[1].Actions; len(actions) != 1 || !strings.HasPrefix(actions[0], "m2: ") {
 		t.Errorf("got the actions %q, want one for m2", actions)
 	}

@@ -1,9 +1,10 @@
-package drill_test
+package engine_test
 
 import (
 	"slices"
 	"testing"
 
+	"github.com/etcd-drill/etcd-drill/drill/internal/runtest"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/sys/etcdtest"
 )
@@ -12,7 +13,7 @@ func TestScenarioRestartsARestoredMemberBeforeTheNextWorkloadStarts(t *testing.T
 	etcdtest.SkipIfShort(t)
 	t.Parallel()
 	const steps = "backup: a; writes: pause; compare: later; restore: a; kill: m1; heal: all; restart: m1; compare"
-	result := mustPass(t, scenarioSpec(1, steps), scenarioOptions(t))
+	result := runtest.MustPass(t, runtest.ScenarioSpec(1, steps), runtest.ScenarioOptions(t))
 	restore := result.Scenario.Steps[3]
 	compare := result.Scenario.Steps[7]
 	loads := slices.DeleteFunc(slices.Clone(result.Phases), func(p report.Phase) bool {

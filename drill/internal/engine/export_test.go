@@ -1,0 +1,54 @@
+package engine
+
+import (
+	"context"
+
+	"github.com/etcd-drill/etcd-drill/drill/internal/phase"
+	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/scenario"
+)
+
+// Steps is a cluster with a workload, to which a test sends single steps.
+type Steps struct{ fixture *Fixture }
+
+// StartSteps starts the cluster and the workload.
+func StartSteps(ctx context.Context, d *phase.Drill) (Steps, error) {
+	f, err := StartFixture(ctx, d)
+	if err != nil {
+		return Steps{}, err
+	}
+	return Steps{fixture: f}, f.StartWorkload(context.WithoutCancel(ctx), d.Spec.Keys)
+}
+
+// Compares runs a step, and reports whether it has compared all state of the members.
+func (s Steps) Compares(ctx context.Context, step string) (compared bool, err error) {
+	_, err = s.fixture.Do(phase.WithCollectorHook(ctx, func(ctx context.Context, name string) context.Context {
+		compared = compared || name == "states"
+		return ctx
+	}), step)
+	return compared, err
+}
+
+// RunUnchecked runs a step even if the model rejects it, and returns both outcomes.
+func (s Steps) RunUnchecked(ctx context.Context, text string) (modelErr, etcdErr error) {
+	e := s.fixture.steps.engine
+	step, err := scenario.ParseStep(text)
+	if err != nil {
+		panic(err)
+	}
+	steps, modelErr := e.state.Expand(step, scenario.Chooser{})
+	if modelErr != nil {
+		return modelErr, e.run(ctx, step, e.state)
+	}
+	return nil, e.narrate(report.ScenarioStep{Text: text}, text, text, func() error { return e.runAll(ctx, steps) })
+}
+
+// Cluster returns the current members.
+func (s Steps) Cluster() *harness.Cluster { return s.fixture.steps.engine.cluster }
+
+// Close removes the cluster without verifying it.
+func (s Steps) Close() error {
+	_, err := s.fixture.Abandon(context.Background())
+	return err
+}

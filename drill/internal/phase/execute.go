@@ -1,0 +1,70 @@
+package phase
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/etcd-drill/etcd-drill/internal/artifacts"
+	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/spec"
+	"github.com/etcd-drill/etcd-drill/internal/sys/exitcause"
+)
+
+// Workflow is one kind of run: a sequence of Drill phases with its own state.
+type Workflow interface {
+	// Run executes the phases. If it succeeds, the run has a verdict.
+	Run(ctx context.Context) error
+	// Judge records the incidents that the members' state and runErr reveal. It returns nil if an incident explains the error.
+	Judge(ctx context.Context, runErr error) error
+	// ExplainHang follows judge, which was given runErr and returned err. It returns err, possibly with an explanation.
+	ExplainHang(ctx context.Context, runErr, err error) error
+	// Report describes the run as far as it got.
+	Report(runErr error) report.Report
+	// RecordSupplements adds the checks in the run's report that do not describe the data to the evidence.
+	RecordSupplements(report.Report) error
+}
+
+// Execute runs the workflow, unless opening the drill failed with err. It then closes the drill and writes the report.
+func (d *Drill) Execute(ctx context.Context, w Workflow, err error) (report.Report, error) {
+	canceledAt := recordCancelTime(ctx)
+	if err == nil {
+		err = w.Run(ctx)
+	}
+	err = d.logCancellation(canceledAt(), err)
+	err = w.ExplainHang(ctx, err, exitcause.ExplainLimit(w.Judge(ctx, err)))
+	err = errors.Join(err, w.RecordSupplements(w.Report(err)))
+	// Close needs the result to decide whether to keep the data. The report is built again afterwards to include Close's errors.
+	d.failed = w.Report(err).Result() == report.Failed
+	err = errors.Join(err, d.Close(ctx))
+	out := w.Report(err)
+	if d.Folder.Exists() {
+		err = errors.Join(err, d.Folder.WriteReport(out))
+	}
+	return out, err
+}
+
+// recordCancelTime returns a function that reports when ctx was canceled, or the zero time if it has not been. Call the function once.
+func recordCancelTime(ctx context.Context) func() time.Time {
+	canceled := make(chan time.Time, 1)
+	stop := context.AfterFunc(ctx, func() { canceled <- time.Now() })
+	return func() time.Time {
+		if stop() {
+			return time.Time{}
+		}
+		return <-canceled
+	}
+}
+
+// logCancellation logs the time at which a timeout or the user stopped an unfinished run. The report derives a lower bound for the recovery
+// time from it. Nothing is logged if the disk is full, because no recovery could have succeeded then. logCancellation returns runErr joined
+// with any error of its own.
+func (d *Drill) logCancellation(canceledAt time.Time, runErr error) error {
+	if canceledAt.IsZero() || runErr == nil || d.Policy.untimed || !d.Folder.Exists() {
+		return runErr
+	}
+	if err := spec.CheckDiskNotFull(string(d.Folder)); err != nil {
+		return errors.Join(runErr, err)
+	}
+	return errors.Join(runErr, d.Events.EmitAt(canceledAt, artifacts.EventGaveUp, ""))
+}
