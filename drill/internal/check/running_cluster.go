@@ -1,7 +1,11 @@
 package check
 
 import (
+	"cmp"
 	"context"
+	"strings"
+
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
 	"github.com/etcd-drill/etcd-drill/drill/internal/phase"
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
@@ -111,4 +115,31 @@ func (c *backupCheck) forComparison(contents recovery.Contents) external.Backup 
 		Keys:      c.Drill.Folder.Keyspace(artifacts.BackupName),
 		DigestKey: c.Drill.DigestKey,
 	}
+}
+
+// forRunningCluster returns the required checks with the voting members of the user's running cluster as subjects. A backup of a degraded
+// cluster can still pass, but a member that responded when the snapshot was saved must also return its hash.
+func forRunningCluster(required verify.Required, origin *external.Cluster, hashes []verify.MemberHash) verify.Required {
+	if !origin.HasVoter() {
+		required = required.Waive(verify.MemberUnavailable, verify.CheckRunningCluster)
+	}
+	var names []string
+	for _, m := range origin.Members {
+		name := cmp.Or(m.Name, m.Endpoint)
+		switch {
+		case m.Learner: // learners reject HashKV requests
+			continue
+		case m.Fault != "":
+			required = required.WaiveFor(verify.MemberUnavailable, verify.CheckRunningCluster, name)
+		case m.DBBytes > fetch.MaxHashedBytes:
+			required = required.WaiveFor(verify.TooLarge, verify.CheckRunningCluster, name)
+		}
+		names = append(names, name)
+	}
+	for _, hash := range hashes {
+		if strings.Contains(hash.Fault, rpctypes.ErrCompacted.Error()) { // the cluster has been compacted since the snapshot
+			required = required.WaiveFor(verify.OtherRevisions, verify.CheckRunningCluster, hash.Member)
+		}
+	}
+	return required.For(names, verify.CheckRunningCluster)
 }

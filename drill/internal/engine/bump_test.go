@@ -14,10 +14,8 @@ func TestBumpIsRejectedIfEtcdCannotApplyIt(t *testing.T) {
 	steps := []scenario.Step{{Verb: scenario.Backup, Backup: "b"}, {Verb: scenario.Restore, Backup: "b", Bump: 1000}}
 	for version, rejected := range map[string]bool{"3.4.23": true, "3.5.9": true, "3.5.10": false, "3.7.5": false} {
 		d := &phase.Drill{Spec: spec.Spec{BumpRevision: 1000}, RestoreEtcd: harness.Prepared{Version: version}}
-		for what, err := range map[string]error{"flag": d.CheckSpecBump(), "file": d.CheckStepBumps(steps)} {
-			if errors.Is(err, spec.ErrUsage) != rejected || (err != nil) != rejected {
-				t.Errorf("a bump in a %s on etcd %s: got %v", what, version, err)
-			}
+		if err := checkStepBumps(d, steps); errors.Is(err, spec.ErrUsage) != rejected || (err != nil) != rejected {
+			t.Errorf("a bump in a file on etcd %s: got %v", version, err)
 		}
 		if !rejected {
 			continue

@@ -14,7 +14,6 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
-	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
 // MaintenanceTask returns the maintenance task to run during the fault. The moment must be Compaction, Defragmentation or Save.
@@ -64,11 +63,8 @@ func (d *Drill) partitionLeader(ctx context.Context, cluster *harness.Cluster) e
 	return d.Events.Emit(artifacts.EventEntered, "%s of %s", spec.LeaderPartition, strings.Join(outage.Victims, " "))
 }
 
-// The approximate duration of a member addition, and of a restore including startup. The fault is injected at a random point within it.
-const (
-	joinDuration    = time.Second
-	restoreDuration = 3 * time.Second
-)
+// joinDuration is about how long a member addition takes. The fault is injected at a random point within it.
+const joinDuration = time.Second
 
 // joiningName is the name of the member that is joining when the fault is injected.
 const joiningName = "joining"
@@ -84,49 +80,10 @@ func (d *Drill) startMemberAdd(ctx context.Context, cluster *harness.Cluster, wg
 		<-ctx.Done()
 		_, _ = joining.Kill(context.WithoutCancel(ctx)) // it may have exited already
 	})
-	delay := d.randomDelay(joinDuration)
+	delay := time.Duration(d.Spec.Stream(spec.StreamMoment).Int64N(int64(joinDuration)))
 	if err := d.Events.Emit(artifacts.EventEntered, "%s, after %s", spec.MemberAdd, delay.Round(time.Millisecond)); err != nil {
 		return err
 	}
 	defer joining.ExpectEnd() // etcd exits if the fault leaves no peer from which it can fetch the member list
 	return await.Pause(ctx, delay)
-}
-
-func (d *Drill) randomDelay(limit time.Duration) time.Duration {
-	return time.Duration(d.Spec.Stream(spec.StreamMoment).Int64N(int64(limit)))
-}
-
-// AbortRestore starts a restore, and kills etcdutl or the restored members at a random point.
-func (d *Drill) AbortRestore(ctx context.Context, plan recovery.Plan) error {
-	delay := d.randomDelay(restoreDuration)
-	if err := d.Events.Emit(artifacts.EventEntered, "%s, which will be interrupted after %s", spec.Restoring, delay.Round(time.Millisecond)); err != nil {
-		return err
-	}
-	abortCtx, cancel := context.WithTimeout(ctx, delay)
-	defer cancel()
-	restored, err := recovery.Restore(abortCtx, plan, recovery.Target{
-		Site:       d.Site,
-		Generation: d.NextGeneration(),
-		Etcd:       d.etcdForPlan(plan),
-	})
-	if abortCtx.Err() != nil {
-		return ctx.Err()
-	}
-	if err != nil {
-		return fmt.Errorf("restore failed before it could be interrupted: %w", err)
-	}
-	cluster, err := d.PrepareRestored(ctx, restored)
-	if err != nil {
-		return err
-	}
-	if err := cluster.Start(ctx); err != nil {
-		return err
-	}
-	<-abortCtx.Done()
-	for _, m := range cluster.Members() {
-		if _, err := m.Kill(ctx); err != nil {
-			return err
-		}
-	}
-	return nil
 }

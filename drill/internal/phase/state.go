@@ -22,7 +22,7 @@ type State struct {
 	Verdict   verify.Verdict   // zero until the run has been judged
 	userCheck *report.OwnCheck // nil unless Options.Verify is set
 
-	Fencing func() (verify.Verdict, error) // waits for the check that startFence has started; otherwise nil
+	Fencing func() (verify.Verdict, error) // waits for the check that continues after an application's restore; otherwise nil
 }
 
 func (s *State) Judge(ctx context.Context, runErr error) error {

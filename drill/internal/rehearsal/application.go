@@ -140,7 +140,9 @@ func (a *applicationRehearsal) recoverAndVerify(ctx context.Context) (_ report.L
 		const remedy = "Use --lose all or --recovery restart"
 		return report.LeasedKeys{}, fmt.Errorf("the cluster did not lose quorum (%s). %s", rec.Outage.Proof.Reason, remedy)
 	}
-	if err := a.ReplaceCluster(ctx, rec.Outage, a.Drill.Spec.Route, a.PlanFromSpec); err != nil {
+	if err := a.ReplaceCluster(ctx, rec.Outage, a.Drill.Spec.Route, func(context.Context) (phase.Procedure, error) {
+		return planFromSpec(&a.State)
+	}); err != nil {
 		return report.LeasedKeys{}, err
 	}
 	return a.clients.VerifyRestored(ctx, &a.State, a.Drill.Events.At(artifacts.EventPlanned))

@@ -112,5 +112,7 @@ func (k *kubernetesRehearsal) failAndRestore(ctx context.Context, cluster *harne
 	if rec.Outage, err = d.Inject(ctx, cluster, d.Fault); err != nil {
 		return err
 	}
-	return k.ReplaceCluster(ctx, rec.Outage, recovery.RouteRestore, k.PlanFromSpec)
+	return k.ReplaceCluster(ctx, rec.Outage, recovery.RouteRestore, func(context.Context) (phase.Procedure, error) {
+		return planFromSpec(&k.State)
+	})
 }

@@ -1,57 +1,35 @@
-package phase
+package runbook
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
-	"time"
 
+	"github.com/etcd-drill/etcd-drill/drill/internal/phase"
 	"github.com/etcd-drill/etcd-drill/harness"
-	"github.com/etcd-drill/etcd-drill/internal/act/ownrecovery"
 	"github.com/etcd-drill/etcd-drill/internal/act/userscript"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
-// StoreDir returns the directory to which the user's backup command writes its backups.
-func (d *Drill) StoreDir() string { return filepath.Join(d.Run.WorkDir(), "store") }
-
-// Credentials returns the credentials with which the user's scripts reach the members.
-func (d *Drill) Credentials() userscript.Credentials {
-	return userscript.Credentials{
-		Security: d.Security,
-		Root:     d.Root,
-		Dir:      filepath.Join(d.Run.WorkDir(), "certificates"),
-	}
-}
-
-// ClientVariables returns the environment variables with a client's credentials. It writes the TLS files once, because a client may be
-// reading them.
-func (d *Drill) ClientVariables() (_ []string, err error) {
-	if d.clientEnv == nil {
-		credentials := d.Credentials()
-		d.OnClose(func() { _ = os.RemoveAll(credentials.Dir) }) // private keys are removed even if the data is kept
-		d.clientEnv, err = credentials.Write(d.Places(), nil)
-	}
-	return slices.Clone(d.clientEnv), err
-}
+// storeDir returns the directory to which the user's backup command writes its backups.
+func storeDir(d *phase.Drill) string { return filepath.Join(d.Run.WorkDir(), "store") }
 
 // NewHandover returns the description that a user's script receives: the backup and the members to recover. The layout lists those members.
 // It starts with the cluster's members and may have more.
-func (d *Drill) NewHandover(ctx context.Context, layout harness.Layout, cluster *harness.Cluster) (userscript.Handover, error) {
+func NewHandover(ctx context.Context, d *phase.Drill, layout harness.Layout, cluster *harness.Cluster) (userscript.Handover, error) {
 	handover, err := userscript.NewHandover(d.Credentials().Places(d.Places()), layout, d.CheckedCopy())
 	if err != nil {
 		return userscript.Handover{}, err
 	}
 	if d.Spec.BackupCommand != "" {
 		handover.Backup = ""
-		handover.Store = d.StoreDir()
+		handover.Store = storeDir(d)
 	}
 	for i := cluster.Size(); i < len(handover.Members); i++ {
-		if handover.Members[i].DataDir, err = d.newDataDir(ctx, handover.Members[i].Name); err != nil {
+		if handover.Members[i].DataDir, err = newDataDir(ctx, d, handover.Members[i].Name); err != nil {
 			return userscript.Handover{}, err
 		}
 	}
@@ -68,7 +46,7 @@ func (d *Drill) NewHandover(ctx context.Context, layout harness.Layout, cluster 
 
 // newDataDir creates an empty data directory for a new member. It has to exist, because a runbook may move it aside, as it would after a
 // real disaster.
-func (d *Drill) newDataDir(ctx context.Context, member string) (string, error) {
+func newDataDir(ctx context.Context, d *phase.Drill, member string) (string, error) {
 	disk, err := d.Site.NewDisk(ctx, member)
 	if err != nil {
 		return "", err
@@ -83,10 +61,10 @@ func (d *Drill) newDataDir(ctx context.Context, member string) (string, error) {
 	return local.Data(), nil
 }
 
-// NewScript prepares a user's script to run with the handover in its environment. The commandLine is the text that the user specified, and
+// newScript prepares a user's script to run with the handover in its environment. The commandLine is the text that the user specified, and
 // argv is its parsed form. The script finds the binaries of the given etcd build in its PATH. The caller sets the log file.
-func (d *Drill) NewScript(
-	ctx context.Context, commandLine string, argv []string, etcd string, handover userscript.Handover,
+func newScript(
+	ctx context.Context, d *phase.Drill, commandLine string, argv []string, etcd string, handover userscript.Handover,
 ) (userscript.Script, error) {
 	site, ok := d.Site.(harness.Workplace)
 	if !ok {
@@ -125,20 +103,11 @@ func (d *Drill) NewScript(
 	}, nil
 }
 
-// ExternalAccess returns the client settings for members that a user's script has started.
-func (d *Drill) ExternalAccess() (access harness.Access, err error) {
-	access = harness.Access{Direct: true, Login: d.login()}
-	if d.Security != nil {
-		access.TLS, err = d.Security.Client(cmp.Or(access.Login.User, "etcd-drill"))
-	}
-	return access, err
-}
+// scriptMark returns the environment entry that identifies the processes of the user's scripts.
+func scriptMark(d *phase.Drill) string { return subprocess.UserMark(d.Run.ID()) }
 
-// ScriptMark returns the environment entry that identifies the processes of the user's scripts.
-func (d *Drill) ScriptMark() string { return subprocess.UserMark(d.Run.ID()) }
-
-// GrantAccess lets other users reach the handover's data directories until the drill is closed.
-func (d *Drill) GrantAccess(handover userscript.Handover) {
+// grantAccess lets other users reach the handover's data directories until the drill is closed.
+func grantAccess(d *phase.Drill, handover userscript.Handover) {
 	runDir, err := filepath.Abs(string(d.Folder))
 	if err != nil {
 		return // the members could not have started either
@@ -148,25 +117,5 @@ func (d *Drill) GrantAccess(handover userscript.Handover) {
 	for _, m := range handover.Members {
 		dirs = append(dirs, filepath.Dir(m.DataDir))
 	}
-	revoke := userscript.GrantAccess(runDir, dirs...)
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.revokeAccess = append(d.revokeAccess, revoke)
-}
-
-func CheckOwnCodeRuntime(runtime harness.Runtime) error {
-	if err := ownrecovery.CheckRuntime(runtime.Name()); err != nil {
-		return fmt.Errorf("%w: %w", spec.ErrUsage, err)
-	}
-	return nil
-}
-
-// OwnCodeTimeout returns the time limit for one call of the user's code: 2 minutes plus the time for a database of the given size at
-// minSaveRate, but at most half of the run's remaining time.
-func OwnCodeTimeout(ctx context.Context, databaseBytes int64) time.Duration {
-	timeout := 2*time.Minute + time.Duration(databaseBytes/minSaveRate)*time.Second
-	if deadline, ok := ctx.Deadline(); ok {
-		timeout = min(timeout, time.Until(deadline)/2)
-	}
-	return timeout.Round(time.Second)
+	d.AfterClose(userscript.GrantAccess(runDir, dirs...))
 }

@@ -1,0 +1,62 @@
+package phase
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/act/ownrecovery"
+	"github.com/etcd-drill/etcd-drill/internal/act/userscript"
+	"github.com/etcd-drill/etcd-drill/internal/spec"
+)
+
+// Credentials returns the credentials with which the user's scripts reach the members.
+func (d *Drill) Credentials() userscript.Credentials {
+	return userscript.Credentials{
+		Security: d.Security,
+		Root:     d.Root,
+		Dir:      filepath.Join(d.Run.WorkDir(), "certificates"),
+	}
+}
+
+// ClientVariables returns the environment variables with a client's credentials. It writes the TLS files once, because a client may be
+// reading them.
+func (d *Drill) ClientVariables() (_ []string, err error) {
+	if d.clientEnv == nil {
+		credentials := d.Credentials()
+		d.OnClose(func() { _ = os.RemoveAll(credentials.Dir) }) // private keys are removed even if the data is kept
+		d.clientEnv, err = credentials.Write(d.Places(), nil)
+	}
+	return slices.Clone(d.clientEnv), err
+}
+
+// ExternalAccess returns the client settings for members that a user's script has started.
+func (d *Drill) ExternalAccess() (access harness.Access, err error) {
+	access = harness.Access{Direct: true, Login: d.login()}
+	if d.Security != nil {
+		access.TLS, err = d.Security.Client(cmp.Or(access.Login.User, "etcd-drill"))
+	}
+	return access, err
+}
+
+func CheckOwnCodeRuntime(runtime harness.Runtime) error {
+	if err := ownrecovery.CheckRuntime(runtime.Name()); err != nil {
+		return fmt.Errorf("%w: %w", spec.ErrUsage, err)
+	}
+	return nil
+}
+
+// OwnCodeTimeout returns the time limit for one call of the user's code: 2 minutes plus the time for a database of the given size at
+// minSaveRate, but at most half of the run's remaining time.
+func OwnCodeTimeout(ctx context.Context, databaseBytes int64) time.Duration {
+	timeout := 2*time.Minute + time.Duration(databaseBytes/minSaveRate)*time.Second
+	if deadline, ok := ctx.Deadline(); ok {
+		timeout = min(timeout, time.Until(deadline)/2)
+	}
+	return timeout.Round(time.Second)
+}
