@@ -143,15 +143,6 @@ func scenarioFiles(path string) (files []string, err error) {
 	return files, nil
 }
 
-// readScenario returns the spec and the targets of the file at a path.
-func (r *rehearseCommand) readScenario(path string, flags *pflag.FlagSet) (drill.Spec, drill.Goals, error) {
-	file, err := readScenarioText(path)
-	if err != nil {
-		return drill.Spec{}, drill.Goals{}, err
-	}
-	return r.parseScenario(file, flags)
-}
-
 func readScenarioText(path string) (scenarioText, error) {
 	text, err := readAtMost(path, scenario.MaxBytes+1)
 	if err != nil {

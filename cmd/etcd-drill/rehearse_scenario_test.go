@@ -13,6 +13,15 @@ import (
 	"github.com/etcd-drill/etcd-drill/drill"
 )
 
+// readScenario returns the spec and the targets of the file at a path.
+func (r *rehearseCommand) readScenario(path string, flags *pflag.FlagSet) (drill.Spec, drill.Goals, error) {
+	file, err := readScenarioText(path)
+	if err != nil {
+		return drill.Spec{}, drill.Goals{}, err
+	}
+	return r.parseScenario(file, flags)
+}
+
 // scenarioCommand returns the rehearse command with the given flags, and writes the files to a new working directory.
 func scenarioCommand(t *testing.T, files map[string]string, args ...string) (*rehearseCommand, *pflag.FlagSet) {
 	t.Helper()
