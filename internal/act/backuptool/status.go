@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
-	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -20,6 +19,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/act/ownrecovery"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
@@ -75,7 +75,7 @@ func restoreTool(build harness.Prepared) string {
 
 // copyChecked copies a snapshot, and returns an error if it is not the file that a worker has checked. bbolt can crash on any other file.
 func copyChecked(ctx context.Context, source recovery.Source, path string) error {
-	if err := copyFile(source.Path, path); err != nil {
+	if err := ownrecovery.CopyFile(source.Path, path); err != nil {
 		return err
 	}
 	_, digest, err := recovery.Digest(ctx, path)
@@ -83,20 +83,6 @@ func copyChecked(ctx context.Context, source recovery.Source, path string) error
 		return fmt.Errorf("%w: %s", recovery.ErrSourceChanged, source.Path)
 	}
 	return err
-}
-
-func copyFile(from, to string) error {
-	source, err := os.Open(from)
-	if err != nil {
-		return err
-	}
-	defer source.Close() //nolint:errcheck // read-only
-	target, err := os.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = io.Copy(target, source)
-	return errors.Join(err, target.Close())
 }
 
 // parseStatus returns the status in a tool's output, which may also contain log entries, or nil if there is none.
