@@ -3,7 +3,6 @@ package userscript
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"os/exec"
 	"syscall"
@@ -62,22 +61,6 @@ func (c Command) Run(ctx context.Context) (*os.ProcessState, error) {
 	err = errors.Join(err, guard.Kill())
 	<-process.Exited
 	return process.State, err
-}
-
-// guardGroup tracks a started command, and starts the guard of its process group. If that fails, it kills the group and waits for the
-// command. The guard is nil without an error if the group has already exited.
-func guardGroup(cmd *exec.Cmd, guardCommand []string) (*subprocess.Process, *subprocess.Guard, error) {
-	guard, err := subprocess.StartGuard(cmd.Process.Pid, guardCommand...)
-	process := subprocess.Track(cmd)
-	if err == nil {
-		return process, guard, nil
-	}
-	_ = subprocess.SignalGroup(process.PID, syscall.SIGKILL) // fails only if the group is already gone
-	<-process.Exited
-	if errors.Is(err, syscall.EPERM) { // macOS does not let a process join a group whose members have all exited
-		return process, nil, nil
-	}
-	return nil, nil, fmt.Errorf("start guard process: %w", err)
 }
 
 // start starts the given arguments with the command's streams.

@@ -3,12 +3,10 @@ package userscript
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"os/exec"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 	"unicode"
 
@@ -63,13 +61,7 @@ func (c Check) Run(ctx context.Context) (CheckResult, error) {
 	if err := starter.Start(cmd); err != nil {
 		return CheckResult{}, err
 	}
-	guard, err := subprocess.StartGuard(cmd.Process.Pid, c.Guard...)
-	if errors.Is(err, syscall.EPERM) { // macOS does not let a process join a group whose members have all exited
-		err = nil
-	}
-	if err != nil {
-		err = errors.Join(fmt.Errorf("start guard process: %w", err), cmd.Cancel())
-	}
+	guard, err := startGuard(cmd, c.Guard)
 	if waitErr := cmd.Wait(); cmd.ProcessState == nil { // otherwise the state has the outcome
 		err = errors.Join(err, waitErr)
 	}
