@@ -220,16 +220,41 @@ func (f *follower) add(ctx context.Context, request []byte) error {
 	return f.send(ctx)
 }
 
+// The field numbers of raftpb.Entry (raftpb/raft.proto in go.etcd.io/raft).
+const (
+	entryTermField  protowire.Number = 2
+	entryIndexField protowire.Number = 3
+	entryDataField  protowire.Number = 4
+)
+
+// The field numbers of raftpb.Message.
+const (
+	messageTypeField    protowire.Number = 1
+	messageToField      protowire.Number = 2
+	messageFromField    protowire.Number = 3
+	messageTermField    protowire.Number = 4
+	messageLogTermField protowire.Number = 5
+	messageIndexField   protowire.Number = 6
+	messageEntriesField protowire.Number = 7
+	messageCommitField  protowire.Number = 8
+)
+
 func appendNumber(message []byte, field protowire.Number, value uint64) []byte {
 	return protowire.AppendVarint(protowire.AppendTag(message, field, protowire.VarintType), value)
+}
+
+// appendLength starts a length-delimited field. The caller appends its content.
+func appendLength(message []byte, field protowire.Number, length int) []byte {
+	return protowire.AppendVarint(protowire.AppendTag(message, field, protowire.BytesType), uint64(length))
 }
 
 // appendEntry encodes a raftpb.Entry.
 func (f *follower) appendEntry(request []byte) {
 	f.last++
-	head := appendNumber(appendNumber(make([]byte, 0, 32), 2, leaderTerm), 3, f.last)
-	head = protowire.AppendVarint(protowire.AppendTag(head, 4, protowire.BytesType), uint64(len(request)))
-	f.pending = protowire.AppendVarint(protowire.AppendTag(f.pending, 7, protowire.BytesType), uint64(len(head)+len(request)))
+	head := appendNumber(make([]byte, 0, 32), entryTermField, leaderTerm)
+	head = appendNumber(head, entryIndexField, f.last)
+	head = appendLength(head, entryDataField, len(request))
+	f.pending = appendLength(f.pending, messageEntriesField, len(head)+len(request))
 	f.pending = append(append(f.pending, head...), request...)
 }
 
@@ -241,16 +266,17 @@ func (f *follower) send(ctx context.Context) error {
 	const msgApp = 3
 	self := identity.ComputeMemberID([]string{followerURL}, followerToken)
 	leader := identity.ComputeMemberID([]string{leaderURL}, followerToken)
-	message := f.pending
 	previousTerm := uint64(leaderTerm)
 	if f.sent == restoredIndex {
 		previousTerm = 1
 	}
-	// These are the fields type, to, from, term, logTerm and index of a raftpb.Message, and then commit.
-	for i, value := range []uint64{msgApp, uint64(self), uint64(leader), leaderTerm, previousTerm, f.sent} {
-		message = appendNumber(message, protowire.Number(i+1), value)
-	}
-	message = appendNumber(message, 8, f.last)
+	message := appendNumber(f.pending, messageTypeField, msgApp)
+	message = appendNumber(message, messageToField, uint64(self))
+	message = appendNumber(message, messageFromField, uint64(leader))
+	message = appendNumber(message, messageTermField, leaderTerm)
+	message = appendNumber(message, messageLogTermField, previousTerm)
+	message = appendNumber(message, messageIndexField, f.sent)
+	message = appendNumber(message, messageCommitField, f.last)
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://peer:0/raft", bytes.NewReader(message))
 	if err != nil {
 		return err
