@@ -1,7 +1,6 @@
 package replay
 
 import (
-	"bufio"
 	"bytes"
 	"context"
 	"crypto/rand"
@@ -24,6 +23,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/internal/etcdfile/memberfiles"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+	"github.com/etcd-drill/etcd-drill/internal/sys/metrics"
 	"github.com/etcd-drill/etcd-drill/internal/sys/restoreargs"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
@@ -328,17 +328,15 @@ func (f *follower) gauge(ctx context.Context, name string) (uint64, error) {
 	if err != nil {
 		return 0, err
 	}
-	for lines := bufio.NewScanner(bytes.NewReader(body)); lines.Scan(); {
-		if text, found := strings.CutPrefix(lines.Text(), name+" "); found {
-			const maxExact = 1 << 53
-			value, err := strconv.ParseFloat(text, 64)
-			if err == nil && value >= maxExact {
-				err = fmt.Errorf("%s is too large to be exact", name)
-			}
-			return uint64(value), err
-		}
+	value, found := metrics.Parse(string(body))[name]
+	if !found {
+		return 0, await.Permanent(fmt.Errorf("%w %s", errNoMetric, name))
 	}
-	return 0, await.Permanent(fmt.Errorf("%w %s", errNoMetric, name))
+	const maxExact = 1 << 53
+	if value >= maxExact {
+		return 0, fmt.Errorf("%s is too large to be exact", name)
+	}
+	return uint64(value), nil
 }
 
 // await waits until the follower responds and has applied an index that it has been sent.

@@ -40,14 +40,19 @@ func Read(ctx context.Context, clientURL string, config *tls.Config) (Sample, er
 	if err != nil {
 		return nil, fmt.Errorf("read metrics from %s: %w", clientURL, err)
 	}
+	return Parse(string(text)), nil
+}
+
+// Parse returns the series in a response that has the Prometheus text format.
+func Parse(text string) Sample {
 	sample := Sample{}
-	for line := range strings.Lines(string(text)) {
+	for line := range strings.Lines(text) {
 		series, number, _ := strings.Cut(strings.TrimSpace(line), " ")
 		if value, err := strconv.ParseFloat(number, 64); err == nil { // skips comments, and labels with spaces, which no caller needs
 			sample[series] = value
 		}
 	}
-	return sample, nil
+	return sample
 }
 
 // Peers returns the IDs of the peers that a member is connected to (activePeers in etcd's server/etcdserver/api/rafthttp/metrics.go).
