@@ -43,7 +43,7 @@ func newSurvey(found probe.Survey) survey {
 
 // readCluster returns the members that belong to one cluster, and finds out whether they have quorum.
 func (s survey) readCluster(ctx context.Context, surveyor *probe.Surveyor, cluster identity.ClusterID) survey {
-	found := survey{members: s.expecting(cluster).of(planCluster)}
+	found := survey{members: s.inCluster(cluster)}
 	var members []*probe.Sighting
 	for i := range found.members {
 		members = append(members, &found.members[i].Sighting)
@@ -55,6 +55,11 @@ func (s survey) readCluster(ctx context.Context, surveyor *probe.Surveyor, clust
 // of returns the members that have the given lineage.
 func (s survey) of(l lineage) []sighting {
 	return slices.DeleteFunc(slices.Clone(s.members), func(m sighting) bool { return m.lineage != l })
+}
+
+// inCluster returns the members that have the given cluster ID, whatever their lineage.
+func (s survey) inCluster(cluster identity.ClusterID) []sighting {
+	return slices.DeleteFunc(slices.Clone(s.members), func(m sighting) bool { return m.Cluster != cluster })
 }
 
 // at returns the member that has one of the peer URLs.

@@ -147,7 +147,7 @@ func undoNotices(j job, local localData, running survey) (notices []notice) {
 	if createdBy(j.plan, local.live) {
 		revision = local.live.RestorePoint
 	}
-	for _, m := range running.expecting(j.clusterID()).of(planCluster) {
+	for _, m := range running.inCluster(j.clusterID()) {
 		revision = max(revision, m.Revision)
 	}
 	switch writes := revision - j.plan.revision; {
