@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"html"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -21,6 +22,13 @@ import (
 
 // releasedResults returns the result of each stored run, by release.
 func releasedResults() map[string]map[string]report.Result {
+	results := resultsBeforeScenarios()
+	maps.Copy(results, resultsSinceScenarios())
+	return results
+}
+
+// resultsBeforeScenarios covers the releases up to 0.7.0.
+func resultsBeforeScenarios() map[string]map[string]report.Result {
 	return map[string]map[string]report.Result{
 		"0efc070": {
 			"passed": report.Passed, "late": report.Failed, "canary": report.Failed, "refused": report.Failed, "interrupted": report.NoVerdict,
@@ -54,6 +62,12 @@ func releasedResults() map[string]map[string]report.Result {
 			"app-stale":     report.Failed,
 			"upload-failed": report.NoVerdict,
 		},
+	}
+}
+
+// resultsSinceScenarios covers the releases from 0.8.0 on.
+func resultsSinceScenarios() map[string]map[string]report.Result {
+	return map[string]map[string]report.Result{
 		"f6d0a690": {
 			"passed":          report.Passed,
 			"own":             report.Passed,
@@ -84,6 +98,15 @@ func releasedResults() map[string]map[string]report.Result {
 			"refused":          report.Failed,
 			"scenario-failed":  report.Failed,
 			"protocol":         report.NoVerdict,
+		},
+		"8ab39fbd": {
+			"passed":          report.Passed,
+			"own":             report.Passed,
+			"commands":        report.Passed,
+			"refused":         report.Failed,
+			"scenario-failed": report.Failed,
+			"commands-failed": report.Failed,
+			"tool-failed":     report.Failed,
 		},
 	}
 }
