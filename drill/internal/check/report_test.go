@@ -1,7 +1,6 @@
 package check
 
 import (
-	"io"
 	"testing"
 	"time"
 
@@ -22,7 +21,7 @@ func TestRecoveryTimeExcludesSaveAndPreparation(t *testing.T) {
 		"a snapshot of a running cluster": {spec.UserBackup{Living: &fetch.Living{}}, 10 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
-			d := &phase.Drill{Spec: spec.Spec{UserBackup: &c.backup}, Workspace: &phase.Workspace{Events: &artifacts.Events{Out: io.Discard}}}
+			d := phase.New(spec.Spec{UserBackup: &c.backup}, phase.Options{})
 			at := time.Now()
 			for _, e := range []struct {
 				name    artifacts.EventName
@@ -32,7 +31,7 @@ func TestRecoveryTimeExcludesSaveAndPreparation(t *testing.T) {
 				{artifacts.EventElected, 2}, {artifacts.EventRead, 1}, {artifacts.EventWritten, 2}, {artifacts.EventAgreed, 1},
 			} {
 				at = at.Add(time.Duration(e.seconds) * time.Second)
-				if err := d.Events.EmitAt(at, e.name, ""); err != nil {
+				if err := d.Events().EmitAt(at, e.name, ""); err != nil {
 					t.Fatal(err)
 				}
 			}

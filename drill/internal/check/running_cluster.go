@@ -19,7 +19,7 @@ import (
 func (c *backupCheck) inspectRestored(ctx context.Context) error {
 	d := c.Drill
 	rec := &c.Recovery
-	inspected, err := external.InspectRestored(ctx, *d.Spec.UserBackup.Restored, c.source)
+	inspected, err := external.InspectRestored(ctx, *d.Spec().UserBackup.Restored, c.source)
 	rec.External = inspected.Recovery
 	rec.Source = c.source
 	if err != nil {
@@ -34,7 +34,7 @@ func (c *backupCheck) inspectRestored(ctx context.Context) error {
 	// Both a revision bump and a compaction make the backup's revisions unreadable. If the plan assumes a bump but the data does not match
 	// the backup, the cluster may have been compacted instead. ReadDatabase tells the two apart.
 	maybeCompacted := !matched && plan.BumpRevision > 0
-	facts, err := inspected.ReadDatabase(ctx, c.source, d.Opts.Worker, d.Run.WorkDir(), maybeCompacted)
+	facts, err := inspected.ReadDatabase(ctx, c.source, d.Opts().Worker, d.Run().WorkDir(), maybeCompacted)
 	if err != nil {
 		return err
 	}
@@ -48,13 +48,13 @@ func (c *backupCheck) inspectRestored(ctx context.Context) error {
 	rec.Source = plan.Source
 	rec.External.Size = c.expectedSize()
 	c.foundMembers = phase.ListedVoters(inspected)
-	return d.Events.Emit(artifacts.EventPlanned, "by an external restore")
+	return d.Events().Emit(artifacts.EventPlanned, "by an external restore")
 }
 
 // expectedSize returns the size that an externally restored cluster is counted against: the size that the user requires, or else the number
 // of voting members in the backup. It returns nil if neither is known.
 func (c *backupCheck) expectedSize() *verify.ExpectedSize {
-	if s := c.Drill.Spec; s.UserBackup.RequireSize {
+	if s := c.Drill.Spec(); s.UserBackup.RequireSize {
 		return &verify.ExpectedSize{Voters: s.Members, Required: true}
 	}
 	var size verify.ExpectedSize
@@ -91,7 +91,7 @@ func (c *backupCheck) compareRunningClusters(ctx context.Context) (err error) {
 			c.comparisonCluster = current
 		}
 		withKeyList := backup
-		withKeyList.List = c.Drill.Folder.ChangedKeys()
+		withKeyList.List = c.Drill.Folder().ChangedKeys()
 		if c.difference, err = c.comparisonCluster.ChangesSince(phase.Collecting(ctx, "comparison"), withKeyList); err != nil {
 			return err
 		}
@@ -112,8 +112,8 @@ func (c *backupCheck) forComparison(contents recovery.Contents) external.Backup 
 	return external.Backup{
 		Source:    c.source,
 		Contents:  contents,
-		Keys:      c.Drill.Folder.Keyspace(artifacts.BackupName),
-		DigestKey: c.Drill.DigestKey,
+		Keys:      c.Drill.Folder().Keyspace(artifacts.BackupName),
+		DigestKey: c.Drill.DigestKey(),
 	}
 }
 

@@ -20,5 +20,5 @@ func checkStepBumps(d *phase.Drill, steps []scenario.Step) error {
 
 // checkStepBump returns an error if the step has a bump that the restore's etcd version cannot apply.
 func checkStepBump(d *phase.Drill, step scenario.Step) error {
-	return spec.CheckStepBump(step, d.OriginalEtcd.Version, d.RestoreEtcd.Version)
+	return spec.CheckStepBump(step, d.OriginalEtcd().Version, d.RestoreEtcd().Version)
 }

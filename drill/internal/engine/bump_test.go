@@ -5,15 +5,22 @@ import (
 	"testing"
 
 	"github.com/etcd-drill/etcd-drill/drill/internal/phase"
-	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/drill/internal/stubs"
 	"github.com/etcd-drill/etcd-drill/internal/scenario"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
+	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
 func TestBumpIsRejectedIfEtcdCannotApplyIt(t *testing.T) {
 	steps := []scenario.Step{{Verb: scenario.Backup, Backup: "b"}, {Verb: scenario.Restore, Backup: "b", Bump: 1000}}
 	for version, rejected := range map[string]bool{"3.4.23": true, "3.5.9": true, "3.5.10": false, "3.7.5": false} {
-		d := &phase.Drill{Spec: spec.Spec{BumpRevision: 1000}, RestoreEtcd: harness.Prepared{Version: version}}
+		opts := phase.Options{Runtime: stubs.IdleRuntime{Version: version}, Folder: t.TempDir(), StateDir: t.TempDir()}
+		s := spec.DefaultSpec()
+		s.Route = recovery.RouteRestart // needs no worker
+		d, err := phase.OpenFor(t.Context(), s, opts)
+		if err != nil {
+			t.Fatal(err)
+		}
 		if err := checkStepBumps(d, steps); errors.Is(err, spec.ErrUsage) != rejected || (err != nil) != rejected {
 			t.Errorf("a bump in a file on etcd %s: got %v", version, err)
 		}

@@ -18,7 +18,7 @@ func StartSteps(ctx context.Context, d *phase.Drill) (Steps, error) {
 	if err != nil {
 		return Steps{}, err
 	}
-	return Steps{fixture: f}, f.StartWorkload(context.WithoutCancel(ctx), d.Spec.Keys)
+	return Steps{fixture: f}, f.StartWorkload(context.WithoutCancel(ctx), d.Spec().Keys)
 }
 
 // Compares runs a step, and reports whether it has compared all state of the members.

@@ -107,7 +107,7 @@ func (d *Drill) NewestDatabase(ctx context.Context, candidates []*harness.Member
 func (d *Drill) chooseOldMember(outage *Outage) *OldData {
 	left := outage.Remains()
 	candidates := outage.Members(slices.Concat(left.Survivors, left.Flushed, left.WithData))
-	mayBeModified := d.Policy.externalRecovery && outage.SavedData != nil // by the runbook
+	mayBeModified := d.policy.externalRecovery && outage.SavedData != nil // by the runbook
 	if len(candidates) == 0 || mayBeModified {
 		return outage.SavedData
 	}
@@ -116,7 +116,7 @@ func (d *Drill) chooseOldMember(outage *Outage) *OldData {
 
 // chooseRemovedMember returns the data of a member that was removed from the cluster, or nil if there is none. It prefers a victim.
 func (d *Drill) chooseRemovedMember(outage *Outage, cluster *harness.Cluster) *OldData {
-	if d.Policy.externalRecovery {
+	if d.policy.externalRecovery {
 		return outage.SavedData
 	}
 	left := outage.Remains()

@@ -38,11 +38,11 @@ func (d *Drill) startOperation(ctx context.Context, cluster *harness.Cluster, mo
 	if moment == spec.LeaderPartition {
 		return d.partitionLeader(ctx, cluster)
 	}
-	delay, duration, err := admin.StartMidway(ctx, cluster, MaintenanceTask(moment), d.Spec.Stream(spec.StreamMoment), wg)
+	delay, duration, err := admin.StartMidway(ctx, cluster, MaintenanceTask(moment), d.spec.Stream(spec.StreamMoment), wg)
 	if err != nil {
 		return fmt.Errorf("start %s: %w", moment, err)
 	}
-	return d.Events.Emit(artifacts.EventEntered, "%s, after %s of an estimated %s",
+	return d.events.Emit(artifacts.EventEntered, "%s, after %s of an estimated %s",
 		moment, delay.Round(time.Millisecond), duration.Round(time.Millisecond))
 }
 
@@ -53,14 +53,14 @@ func (d *Drill) partitionLeader(ctx context.Context, cluster *harness.Cluster) e
 	if err != nil {
 		return err
 	}
-	outage, err := fault.Inject(ctx, faults.Scene{Cluster: cluster, Pick: d.Spec.Stream(spec.StreamMoment)})
+	outage, err := fault.Inject(ctx, faults.Scene{Cluster: cluster, Pick: d.spec.Stream(spec.StreamMoment)})
 	if err != nil {
 		return fmt.Errorf("partition the leader: %w", err)
 	}
 	if outage.LostQuorum() {
 		return errors.New("partition the leader: the other members did not elect a new one")
 	}
-	return d.Events.Emit(artifacts.EventEntered, "%s of %s", spec.LeaderPartition, strings.Join(outage.Victims, " "))
+	return d.events.Emit(artifacts.EventEntered, "%s of %s", spec.LeaderPartition, strings.Join(outage.Victims, " "))
 }
 
 // joinDuration is about how long a member addition takes. The fault is injected at a random point within it.
@@ -80,8 +80,8 @@ func (d *Drill) startMemberAdd(ctx context.Context, cluster *harness.Cluster, wg
 		<-ctx.Done()
 		_, _ = joining.Kill(context.WithoutCancel(ctx)) // it may have exited already
 	})
-	delay := time.Duration(d.Spec.Stream(spec.StreamMoment).Int64N(int64(joinDuration)))
-	if err := d.Events.Emit(artifacts.EventEntered, "%s, after %s", spec.MemberAdd, delay.Round(time.Millisecond)); err != nil {
+	delay := time.Duration(d.spec.Stream(spec.StreamMoment).Int64N(int64(joinDuration)))
+	if err := d.events.Emit(artifacts.EventEntered, "%s, after %s", spec.MemberAdd, delay.Round(time.Millisecond)); err != nil {
 		return err
 	}
 	defer joining.ExpectEnd() // etcd exits if the fault leaves no peer from which it can fetch the member list

@@ -38,8 +38,8 @@ func (d *Drill) Execute(ctx context.Context, w Workflow, err error) (report.Repo
 	d.failed = w.Report(err).Result() == report.Failed
 	err = errors.Join(err, d.Close(ctx))
 	out := w.Report(err)
-	if d.Folder.Exists() {
-		err = errors.Join(err, d.Folder.WriteReport(out))
+	if d.folder.Exists() {
+		err = errors.Join(err, d.folder.WriteReport(out))
 	}
 	return out, err
 }
@@ -60,11 +60,11 @@ func recordCancelTime(ctx context.Context) func() time.Time {
 // time from it. Nothing is logged if the disk is full, because no recovery could have succeeded then. logCancellation returns runErr joined
 // with any error of its own.
 func (d *Drill) logCancellation(canceledAt time.Time, runErr error) error {
-	if canceledAt.IsZero() || runErr == nil || d.Policy.untimed || !d.Folder.Exists() {
+	if canceledAt.IsZero() || runErr == nil || d.policy.untimed || !d.folder.Exists() {
 		return runErr
 	}
-	if err := spec.CheckDiskNotFull(string(d.Folder)); err != nil {
+	if err := spec.CheckDiskNotFull(string(d.folder)); err != nil {
 		return errors.Join(runErr, err)
 	}
-	return errors.Join(runErr, d.Events.EmitAt(canceledAt, artifacts.EventGaveUp, ""))
+	return errors.Join(runErr, d.events.EmitAt(canceledAt, artifacts.EventGaveUp, ""))
 }

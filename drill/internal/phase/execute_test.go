@@ -33,7 +33,7 @@ func TestGaveUpIsLoggedOnlyAfterCancellation(t *testing.T) {
 		if !errors.Is(err, c.failure) {
 			t.Errorf("%s: got error %v, want %v", name, err, c.failure)
 		}
-		at := d.Events.At(artifacts.EventGaveUp)
+		at := d.events.At(artifacts.EventGaveUp)
 		logged := !at.IsZero()
 		if logged != c.wantLogged {
 			t.Errorf("%s: got event logged %t, want %t", name, logged, c.wantLogged)

@@ -55,7 +55,7 @@ const nudgeInterval = 2 * time.Second
 //
 // After a Raft snapshot, a member may need another entry to complete its start. See docs/etcd-bugs/idle-snapshot.md.
 func (d *Drill) Nudge(ctx context.Context, members ...*harness.Member) (stop func()) {
-	if !d.Policy.OwnWorkload && !d.inScenario() {
+	if !d.policy.ownWorkload && !d.inScenario() {
 		return func() {}
 	}
 	ctx, cancel := context.WithCancel(ctx)

@@ -15,7 +15,7 @@ type policy struct {
 	// discardData is set if the data directories do not help to explain a failure.
 	discardData bool
 	// LargeBackup is set once the user's backup is known to be large. See collect.Reader.Large.
-	LargeBackup bool
+	largeBackup bool
 	// compressEvidence is set for the runs of a backup job, which accumulate.
 	compressEvidence bool
 	// tolerateKnownBugs is set if a runbook or a backup is under test, rather than the etcd build. See verify.Clients.
@@ -23,14 +23,14 @@ type policy struct {
 	// noReaders is set if the workload only writes.
 	noReaders bool
 	// OwnWorkload is set if the user's application replaces the workload. The first write after a recovery then changes no key.
-	OwnWorkload bool
+	ownWorkload bool
 	// AdvisesFlags is set if the steps of a test come through the command, whose errors must name flags instead of Go fields and methods.
-	AdvisesFlags bool
+	advisesFlags bool
 }
 
 // Advice returns the remedy that suits the way in which the run was started.
-func (p policy) Advice(inGo, withFlags string) string {
-	if p.AdvisesFlags {
+func (d *Drill) Advice(inGo, withFlags string) string {
+	if d.policy.advisesFlags {
 		return withFlags
 	}
 	return inGo
@@ -40,7 +40,7 @@ func policyFor(s spec.Spec) policy {
 	return policy{
 		externalRecovery:  s.Runbook != "",
 		copyBackup:        s.Runbook != "" && s.BackupCommand == "",
-		OwnWorkload:       s.App != nil,
+		ownWorkload:       s.App != nil,
 		untimed:           s.Interrupt != "",
 		discardData:       s.Interrupt.IsProcedure(),
 		compressEvidence:  s.UserBackup != nil && spec.SavedFrom(s.UserBackup) != nil,

@@ -22,7 +22,7 @@ func TestUnreadableStateMentionsSlowDisk(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		d := &Drill{Workspace: &Workspace{Site: site, Events: &artifacts.Events{Out: io.Discard}}}
+		d := &Drill{workspace: &workspace{site: site, events: &artifacts.Events{Out: io.Discard}}}
 		cluster, err := d.prepare(t.Context(), harness.ClusterSpec{Layout: layout, Generation: 1})
 		if err != nil {
 			t.Fatal(err)

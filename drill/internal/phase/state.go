@@ -34,11 +34,11 @@ type VerifyFunc func(context.Context) (verify.Verdict, error)
 
 // RecordIncidents records the members that exited unexpectedly, and converts err to an incident if the cluster caused it.
 func (s *State) RecordIncidents(ctx context.Context, err error, verifyData VerifyFunc) error {
-	if errors.Is(err, collect.ErrHashRefused) && !s.Drill.Policy.tolerateKnownBugs { // the build is under test
+	if errors.Is(err, collect.ErrHashRefused) && !s.Drill.policy.tolerateKnownBugs { // the build is under test
 		err = Violation(verify.WrongHash, err.Error())
 	}
 	err = s.recordViolation(err)
-	if !s.Drill.Policy.externalRecovery {
+	if !s.Drill.policy.externalRecovery {
 		err = s.recordExits(ctx, err)
 	}
 	if errors.Is(err, readiness.ErrNotServing) {
@@ -72,10 +72,10 @@ func (s *State) describeDivergence(ctx context.Context) error {
 	d := s.Drill
 	restored := s.Recovery.Restored
 	diverged := slices.ContainsFunc(s.Verdict.Findings, func(f verify.Finding) bool { return f.Kind == verify.Diverged })
-	if !diverged || restored == nil || restored.Cluster == nil || d.Spec.UserBackup != nil {
+	if !diverged || restored == nil || restored.Cluster == nil || d.spec.UserBackup != nil {
 		return nil
 	}
-	return os.WriteFile(d.Folder.Divergence(), []byte(collect.DescribeDivergence(ctx, restored.Cluster, d.DigestKey)), 0o600)
+	return os.WriteFile(d.folder.Divergence(), []byte(collect.DescribeDivergence(ctx, restored.Cluster, d.digestKey)), 0o600)
 }
 
 // lateExitsTimeout limits the search for exits after the run's context has ended.
@@ -91,8 +91,8 @@ func (s *State) recordExits(ctx context.Context, err error) error {
 		ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), lateExitsTimeout)
 		defer cancel()
 	}
-	exits := readiness.UnexpectedExits(ctx, d.Clusters)
-	wasReady := !d.Events.At(artifacts.EventReady).IsZero() || !d.Events.At(artifacts.EventAgreed).IsZero() // a backup check has no original cluster
+	exits := readiness.UnexpectedExits(ctx, d.clusters)
+	wasReady := !d.events.At(artifacts.EventReady).IsZero() || !d.events.At(artifacts.EventAgreed).IsZero() // a backup check has no original cluster
 	if !interrupted && len(exits) > 0 {
 		if rejection := d.rejectedFlag(ctx, wasReady); rejection != nil {
 			return rejection
@@ -126,13 +126,13 @@ func (s *State) recordNotServing(ctx context.Context, reason error, verifyData V
 
 // Record adds an incident to the stored evidence and updates the verdict.
 func (s *State) Record(incident verify.Incident) error {
-	return s.UpdateVerdict(s.Drill.Folder.RecordIncident(incident, s.Drill.Run.WorkDir()))
+	return s.UpdateVerdict(s.Drill.folder.RecordIncident(incident, s.Drill.run.WorkDir()))
 }
 
 // Conclude records the incident that ended the run and logs the verdict.
 func (s *State) Conclude(incident verify.Incident) error {
 	err := s.Record(incident)
-	return errors.Join(err, s.Drill.Events.Emit(artifacts.EventJudged, "%s", s.Verdict.Outcome))
+	return errors.Join(err, s.Drill.events.Emit(artifacts.EventJudged, "%s", s.Verdict.Outcome))
 }
 
 // UpdateVerdict replaces the verdict, unless the evidence could not be judged. It returns err.

@@ -13,14 +13,15 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/act/ownrecovery"
 	"github.com/etcd-drill/etcd-drill/internal/act/userscript"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
+	"github.com/etcd-drill/etcd-drill/internal/sys/faultcommand"
 )
 
 // Credentials returns the credentials with which the user's scripts reach the members.
 func (d *Drill) Credentials() userscript.Credentials {
 	return userscript.Credentials{
-		Security: d.Security,
-		Root:     d.Root,
-		Dir:      filepath.Join(d.Run.WorkDir(), "certificates"),
+		Security: d.security,
+		Root:     d.root,
+		Dir:      filepath.Join(d.run.WorkDir(), "certificates"),
 	}
 }
 
@@ -38,8 +39,8 @@ func (d *Drill) ClientVariables() (_ []string, err error) {
 // ExternalAccess returns the client settings for members that a user's script has started.
 func (d *Drill) ExternalAccess() (access harness.Access, err error) {
 	access = harness.Access{Direct: true, Login: d.login()}
-	if d.Security != nil {
-		access.TLS, err = d.Security.Client(cmp.Or(access.Login.User, "etcd-drill"))
+	if d.security != nil {
+		access.TLS, err = d.security.Client(cmp.Or(access.Login.User, "etcd-drill"))
 	}
 	return access, err
 }
@@ -59,4 +60,12 @@ func OwnCodeTimeout(ctx context.Context, databaseBytes int64) time.Duration {
 		timeout = min(timeout, time.Until(deadline)/2)
 	}
 	return timeout.Round(time.Second)
+}
+
+// ScriptHost returns the host on which a scenario's backup and restore commands run. Close stops their processes.
+func (d *Drill) ScriptHost() *userscript.Host {
+	if d.scriptHost == nil {
+		d.scriptHost = &userscript.Host{RunID: d.run.ID(), Guard: []string{d.opts.Embedded, faultcommand.Guard}}
+	}
+	return d.scriptHost
 }

@@ -67,8 +67,8 @@ func (a *applicationRehearsal) startAndChange(ctx context.Context) (err error) {
 	if err := userapp.CheckLogin(ctx, first); err != nil {
 		return err
 	}
-	if d.Spec.RouteOrDefault().NeedsSource() {
-		if err := a.cluster.AwaitReady(ctx, d.Opts.ReadyWithin); err != nil { // every member then has every acknowledged write
+	if d.Spec().RouteOrDefault().NeedsSource() {
+		if err := a.cluster.AwaitReady(ctx, d.Opts().ReadyWithin); err != nil { // every member then has every acknowledged write
 			return err
 		}
 		if a.Recovery.Source, err = d.Backup(ctx, a.cluster); err != nil {
@@ -96,14 +96,14 @@ func (a *applicationRehearsal) startAndChange(ctx context.Context) (err error) {
 // fail injects the fault, and runs the application's outage step.
 func (a *applicationRehearsal) fail(ctx context.Context) (err error) {
 	d := a.Drill
-	if err := await.Pause(ctx, d.Spec.Quiet); err != nil {
+	if err := await.Pause(ctx, d.Spec().Quiet); err != nil {
 		return err
 	}
 	if err := a.clients.NoteKeys(ctx, a.cluster.Members()[0]); err != nil {
 		return err
 	}
-	stopTicking := phase.TickFor(ctx, d.Fault.Traits(), a.cluster.Members())
-	a.Recovery.Outage, err = d.Inject(ctx, a.cluster, d.Fault)
+	stopTicking := phase.TickFor(ctx, d.Fault().Traits(), a.cluster.Members())
+	a.Recovery.Outage, err = d.Inject(ctx, a.cluster, d.Fault())
 	stopTicking()
 	if err != nil {
 		return err
@@ -130,7 +130,7 @@ func (a *applicationRehearsal) recoverAndVerify(ctx context.Context) (_ report.L
 			a.clients.Admit(a.cluster)
 		}
 	}()
-	if a.Drill.Spec.Route == recovery.RouteRestart {
+	if a.Drill.Spec().Route == recovery.RouteRestart {
 		if err := a.restart(ctx); err != nil {
 			return report.LeasedKeys{}, err
 		}
@@ -140,12 +140,12 @@ func (a *applicationRehearsal) recoverAndVerify(ctx context.Context) (_ report.L
 		const remedy = "Use --lose all or --recovery restart"
 		return report.LeasedKeys{}, fmt.Errorf("the cluster did not lose quorum (%s). %s", rec.Outage.Proof.Reason, remedy)
 	}
-	if err := a.ReplaceCluster(ctx, rec.Outage, a.Drill.Spec.Route, func(context.Context) (phase.Procedure, error) {
+	if err := a.ReplaceCluster(ctx, rec.Outage, a.Drill.Spec().Route, func(context.Context) (phase.Procedure, error) {
 		return planFromSpec(&a.State)
 	}); err != nil {
 		return report.LeasedKeys{}, err
 	}
-	return a.clients.VerifyRestored(ctx, &a.State, a.Drill.Events.At(artifacts.EventPlanned))
+	return a.clients.VerifyRestored(ctx, &a.State, a.Drill.Events().At(artifacts.EventPlanned))
 }
 
 // restart ends the fault, or restarts its victims.

@@ -16,8 +16,8 @@ func RehearseWithoutAPIServer(ctx context.Context, s spec.Spec, opts phase.Optio
 	if d == nil {
 		return report.Report{}, err
 	}
-	kind := spec.WorkflowOf(d.Spec)
-	d.Required = spec.Required(kind, d.Spec, d.Opts.Verify != nil)
+	kind := spec.WorkflowOf(d.Spec())
+	d.RequireChecksOf(kind)
 	return d.Execute(ctx, withoutAPIServer{kubernetesRehearsal: New(d, kind).(*kubernetesRehearsal)}, err)
 }
 

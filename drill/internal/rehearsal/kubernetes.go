@@ -33,7 +33,7 @@ func (k *kubernetesRehearsal) Run(ctx context.Context) error {
 
 // VerifyData compares the restored members with the backup, and runs the checks that follow.
 func (k *kubernetesRehearsal) verifyData(ctx context.Context) error {
-	evidence := k.Recovery.Evidence(k.Drill.Required, k.Recovery.IdentityAfterOutage())
+	evidence := k.Recovery.Evidence(k.Drill.Required(), k.Recovery.IdentityAfterOutage())
 	evidence.Witness = verify.BySource
 	_, err := k.Drill.RestoreReading(k.Recovery).ReadInto(ctx, &evidence)
 	if err != nil {
@@ -62,10 +62,10 @@ func (k *kubernetesRehearsal) restoreUnderAPIServer(ctx context.Context) (err er
 	if err != nil {
 		return err
 	}
-	if err := d.Events.Emit(artifacts.EventAskingKubernetes, ""); err != nil {
+	if err := d.Events().Emit(artifacts.EventAskingKubernetes, ""); err != nil {
 		return err
 	}
-	opts := apiserver.Options{Server: d.Spec.Kubernetes.Server, Encryption: d.Spec.Kubernetes.Encryption}
+	opts := apiserver.Options{Server: d.Spec().Kubernetes.Server, Encryption: d.Spec().Kubernetes.Encryption}
 	server, err := d.APIServerEnv().Start(ctx, cluster, opts)
 	if err != nil {
 		return err
@@ -83,7 +83,7 @@ func (k *kubernetesRehearsal) restoreUnderAPIServer(ctx context.Context) (err er
 	if k.apiServer, err = server.Judge(phase.Collecting(ctx, "kubernetes"), k.Recovery.Restored.Cluster); err != nil {
 		return err
 	}
-	return errors.Join(server.Stop(), d.Events.Emit(artifacts.EventKubernetesAnswered, "%s", phase.Count(k.apiServer.Objects, "object")))
+	return errors.Join(server.Stop(), d.Events().Emit(artifacts.EventKubernetesAnswered, "%s", phase.Count(k.apiServer.Objects, "object")))
 }
 
 // backUpAndChange saves a snapshot, and then creates, updates and deletes ConfigMaps, so that the restore reverts each kind of change.
@@ -109,7 +109,7 @@ func (k *kubernetesRehearsal) backUpAndChange(ctx context.Context, cluster *harn
 func (k *kubernetesRehearsal) failAndRestore(ctx context.Context, cluster *harness.Cluster) (err error) {
 	d := k.Drill
 	rec := &k.Recovery
-	if rec.Outage, err = d.Inject(ctx, cluster, d.Fault); err != nil {
+	if rec.Outage, err = d.Inject(ctx, cluster, d.Fault()); err != nil {
 		return err
 	}
 	return k.ReplaceCluster(ctx, rec.Outage, recovery.RouteRestore, func(context.Context) (phase.Procedure, error) {

@@ -13,7 +13,6 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/drill/internal/phase"
 	"github.com/etcd-drill/etcd-drill/drill/internal/stubs"
-	"github.com/etcd-drill/etcd-drill/faults"
 	"github.com/etcd-drill/etcd-drill/internal/load"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
@@ -28,9 +27,7 @@ func TestRunbookTestReportsWhatClientsSaw(t *testing.T) {
 	server := grpc.NewServer(grpc.UnknownServiceHandler(func(any, grpc.ServerStream) error { return rpctypes.ErrGRPCEmptyKey }))
 	go server.Serve(listener) //nolint:errcheck // it returns when the server is stopped
 	defer server.Stop()
-	d := openTestDrill(t)
-	d.DigestKey = []byte("key")
-	d.Opts.Progress = func(func() string) {}
+	d := openTestDrill(t, spec.DefaultSpec())
 	workload, err := d.StartLoad(t.Context(), stubs.Cluster(t, &stubs.Node{Client: "http://" + listener.Addr().String()}), load.Puts)
 	if err != nil {
 		t.Fatal(err)
@@ -54,14 +51,13 @@ func TestRunbookTestReportsWhatClientsSaw(t *testing.T) {
 }
 
 // openTestDrill returns a drill on an unresponsiveRuntime whose site has not been opened yet.
-func openTestDrill(t *testing.T) *phase.Drill {
+func openTestDrill(t *testing.T, s spec.Spec) *phase.Drill {
 	t.Helper()
 	opts := phase.Options{Runtime: stubs.UnresponsiveRuntime{}, StateDir: t.TempDir(), Folder: filepath.Join(t.TempDir(), "drill")}
-	ws, err := phase.OpenWorkspace(opts)
-	if err != nil {
+	d := phase.New(s, opts)
+	if err := d.OpenWorkspace(); err != nil {
 		t.Fatal(err)
 	}
-	d := &phase.Drill{Workspace: ws, Spec: spec.DefaultSpec(), Opts: opts, Fault: faults.Kill(faults.Quorum)}
 	if err := d.OpenRun(t.Context()); err != nil {
 		t.Fatal(err)
 	}

@@ -15,7 +15,7 @@ import (
 )
 
 // storeDir returns the directory to which the user's backup command writes its backups.
-func storeDir(d *phase.Drill) string { return filepath.Join(d.Run.WorkDir(), "store") }
+func storeDir(d *phase.Drill) string { return filepath.Join(d.Run().WorkDir(), "store") }
 
 // NewHandover returns the description that a user's script receives: the backup and the members to recover. The layout lists those members.
 // It starts with the cluster's members and may have more.
@@ -24,7 +24,7 @@ func NewHandover(ctx context.Context, d *phase.Drill, layout harness.Layout, clu
 	if err != nil {
 		return userscript.Handover{}, err
 	}
-	if d.Spec.BackupCommand != "" {
+	if d.Spec().BackupCommand != "" {
 		handover.Backup = ""
 		handover.Store = storeDir(d)
 	}
@@ -47,7 +47,7 @@ func NewHandover(ctx context.Context, d *phase.Drill, layout harness.Layout, clu
 // newDataDir creates an empty data directory for a new member. It has to exist, because a runbook may move it aside, as it would after a
 // real disaster.
 func newDataDir(ctx context.Context, d *phase.Drill, member string) (string, error) {
-	disk, err := d.Site.NewDisk(ctx, member)
+	disk, err := d.Site().NewDisk(ctx, member)
 	if err != nil {
 		return "", err
 	}
@@ -66,7 +66,7 @@ func newDataDir(ctx context.Context, d *phase.Drill, member string) (string, err
 func newScript(
 	ctx context.Context, d *phase.Drill, commandLine string, argv []string, etcd string, handover userscript.Handover,
 ) (userscript.Script, error) {
-	site, ok := d.Site.(harness.Workplace)
+	site, ok := d.Site().(harness.Workplace)
 	if !ok {
 		return userscript.Script{}, userscript.ErrNotLocal
 	}
@@ -74,7 +74,7 @@ func newScript(
 	if err != nil {
 		return userscript.Script{}, err
 	}
-	env, err := handover.Write(d.Run.WorkDir(), binaries)
+	env, err := handover.Write(d.Run().WorkDir(), binaries)
 	if err != nil {
 		return userscript.Script{}, err
 	}
@@ -89,7 +89,7 @@ func newScript(
 	if err != nil {
 		return userscript.Script{}, err
 	}
-	dir, err := spec.WorkingDir(commandLine, d.Run.WorkDir())
+	dir, err := spec.WorkingDir(commandLine, d.Run().WorkDir())
 	if err != nil {
 		return userscript.Script{}, err
 	}
@@ -104,16 +104,16 @@ func newScript(
 }
 
 // scriptMark returns the environment entry that identifies the processes of the user's scripts.
-func scriptMark(d *phase.Drill) string { return subprocess.UserMark(d.Run.ID()) }
+func scriptMark(d *phase.Drill) string { return subprocess.UserMark(d.Run().ID()) }
 
 // grantAccess lets other users reach the handover's data directories until the drill is closed.
 func grantAccess(d *phase.Drill, handover userscript.Handover) {
-	runDir, err := filepath.Abs(string(d.Folder))
+	runDir, err := filepath.Abs(string(d.Folder()))
 	if err != nil {
 		return // the members could not have started either
 	}
-	embeddedEtcd := filepath.Join(d.Run.WorkDir(), "etcd") // any other etcd is outside the run directory
-	dirs := []string{d.Run.WorkDir(), embeddedEtcd}
+	embeddedEtcd := filepath.Join(d.Run().WorkDir(), "etcd") // any other etcd is outside the run directory
+	dirs := []string{d.Run().WorkDir(), embeddedEtcd}
 	for _, m := range handover.Members {
 		dirs = append(dirs, filepath.Dir(m.DataDir))
 	}

@@ -17,7 +17,7 @@ func startFence(ctx context.Context, s *phase.State, evidence verify.Evidence) {
 		if err := d.CheckFence(ctx, rec, &evidence, nil); err != nil {
 			return verify.Verdict{}, fmt.Errorf("collect evidence: %w", err)
 		}
-		return phase.StoreAndJudge(d.Folder, d.Events, evidence, d.Run.WorkDir())
+		return phase.StoreAndJudge(d.Folder(), d.Events(), evidence, d.Run().WorkDir())
 	})
 	s.Fencing = fencing
 	go fencing() //nolint:errcheck // awaitFence gets the same results
