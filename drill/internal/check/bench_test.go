@@ -19,7 +19,8 @@ func TestTimeRestoreKeepsADirectoryThatItRejected(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := TimeRestore(ctx, spec.Spec{Members: 1, UserBackup: &spec.UserBackup{File: file}}, phase.Options{Folder: filepath.Dir(file)}); err == nil {
+	s := spec.Spec{Members: 1, UserBackup: &spec.UserBackup{File: file}}
+	if _, err := TimeRestore(ctx, s, phase.Options{Folder: filepath.Dir(file)}); err == nil {
 		t.Error("TimeRestore succeeded, want an error")
 	}
 	if _, err := os.Stat(file); err != nil {

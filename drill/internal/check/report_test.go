@@ -27,7 +27,8 @@ func TestRecoveryTimeExcludesSaveAndPreparation(t *testing.T) {
 				name    artifacts.EventName
 				seconds int // since the previous event
 			}{
-				{artifacts.EventSaving, 0}, {artifacts.EventFetched, 60}, {artifacts.EventChecked, 1}, {artifacts.EventPlanned, 30}, {artifacts.EventRestored, 3}, {artifacts.EventStarted, 1},
+				{artifacts.EventSaving, 0}, {artifacts.EventFetched, 60}, {artifacts.EventChecked, 1}, {artifacts.EventPlanned, 30},
+				{artifacts.EventRestored, 3}, {artifacts.EventStarted, 1},
 				{artifacts.EventElected, 2}, {artifacts.EventRead, 1}, {artifacts.EventWritten, 2}, {artifacts.EventAgreed, 1},
 			} {
 				at = at.Add(time.Duration(e.seconds) * time.Second)

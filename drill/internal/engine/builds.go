@@ -21,8 +21,8 @@ func unusedBuilds(in *phase.Installer) (builds []string) {
 	return builds
 }
 
-// describeBuilds returns a phrase with every build that can have caused a finding, or "" if there has been no upgrade. That includes the builds
-// that no member runs anymore, because responses and data are verified later.
+// describeBuilds returns a phrase with every build that can have caused a finding, or "" if there has been no upgrade. That includes the
+// builds that no member runs anymore, because responses and data are verified later.
 func describeBuilds(in *phase.Installer) string {
 	if !in.Plan.HasChangedBuilds() {
 		return ""

@@ -80,5 +80,6 @@ func (e *engine) runEtcdutlOn(ctx context.Context, m *harness.Member, tool, vers
 	case tool == scenario.ToolMigrate && len(stacks) == 0: // it refuses if the WAL has entries of the newer version, or is elsewhere
 		return nil
 	}
-	return phase.Violation(verify.Helpless, fmt.Sprintf("etcdutl %s failed on the data directory of %s, and %v: %s", tool, m.Name(), err, problem))
+	text := fmt.Sprintf("etcdutl %s failed on the data directory of %s, and %v: %s", tool, m.Name(), err, problem)
+	return phase.Violation(verify.Helpless, text)
 }

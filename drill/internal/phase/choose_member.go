@@ -89,7 +89,7 @@ func (d *Drill) NewestMember(ctx context.Context, responding, down []*harness.Me
 
 // NewestDatabase returns the candidate whose database has the highest revision, or the first of several. The candidates must be down.
 //
-// If a fault may have corrupted the databases, newestDatabase skips the corrupt ones and returns their members' names. Otherwise it chooses
+// If a fault may have corrupted the databases, NewestDatabase skips the corrupt ones and returns their members' names. Otherwise it chooses
 // a corrupt one, so that the run reports it.
 func (d *Drill) NewestDatabase(ctx context.Context, candidates []*harness.Member, mayBeCorrupt bool) (*harness.Member, []string, error) {
 	if len(candidates) == 1 && !mayBeCorrupt {

@@ -17,7 +17,7 @@ type Workflow interface {
 	Run(ctx context.Context) error
 	// Judge records the incidents that the members' state and runErr reveal. It returns nil if an incident explains the error.
 	Judge(ctx context.Context, runErr error) error
-	// ExplainHang follows judge, which was given runErr and returned err. It returns err, possibly with an explanation.
+	// ExplainHang follows Judge, which was given runErr and returned err. It returns err, possibly with an explanation.
 	ExplainHang(ctx context.Context, runErr, err error) error
 	// Report describes the run as far as it got.
 	Report(runErr error) report.Report

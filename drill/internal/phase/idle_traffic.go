@@ -14,14 +14,14 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
-// tickInterval is the pause between the entries that tickFor sends through a member.
+// tickInterval is the pause between the entries that TickFor sends through a member.
 const tickInterval = 5 * time.Millisecond
 
-// lagSenders is the number of clients that tickFor sends through a member for the fault lag, which needs up to 105,000 entries.
+// lagSenders is the number of clients that TickFor sends through a member for the fault lag, which needs up to 105,000 entries.
 const lagSenders = 64
 
 // TickFor commits Raft entries that change nothing through the members, until stop is called. A fault that its victims survive, such as a
-// hung disk, has no effect on an idle cluster. tickFor does nothing for other faults.
+// hung disk, has no effect on an idle cluster. TickFor does nothing for other faults.
 func TickFor(ctx context.Context, traits faults.Traits, members []*harness.Member) (stop func()) {
 	if !traits.ComesBack {
 		return func() {}
@@ -47,7 +47,7 @@ func TickFor(ctx context.Context, traits faults.Traits, members []*harness.Membe
 	}
 }
 
-// nudgeInterval is the pause before each entry that nudge commits. Most members catch up sooner.
+// nudgeInterval is the pause before each entry that Nudge commits. Most members catch up sooner.
 const nudgeInterval = 2 * time.Second
 
 // Nudge commits occasional Raft entries that change nothing through the members, until stop is called. It does nothing unless the

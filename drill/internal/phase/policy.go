@@ -14,7 +14,7 @@ type policy struct {
 	untimed bool
 	// discardData is set if the data directories do not help to explain a failure.
 	discardData bool
-	// LargeBackup is set once the user's backup is known to be large. See collect.Reader.Large.
+	// largeBackup is set once the user's backup is known to be large. See collect.Reader.Large.
 	largeBackup bool
 	// compressEvidence is set for the runs of a backup job, which accumulate.
 	compressEvidence bool
@@ -22,9 +22,9 @@ type policy struct {
 	tolerateKnownBugs bool
 	// noReaders is set if the workload only writes.
 	noReaders bool
-	// OwnWorkload is set if the user's application replaces the workload. The first write after a recovery then changes no key.
+	// ownWorkload is set if the user's application replaces the workload. The first write after a recovery then changes no key.
 	ownWorkload bool
-	// AdvisesFlags is set if the steps of a test come through the command, whose errors must name flags instead of Go fields and methods.
+	// advisesFlags is set if the steps of a test come through the command, whose errors must name flags instead of Go fields and methods.
 	advisesFlags bool
 }
 

@@ -15,7 +15,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// State is the state that all workflows share. It provides the default judge and report methods.
+// State is the state that all workflows share. It provides the default Judge and Report methods.
 type State struct {
 	Drill     *Drill
 	Recovery  Recovery
@@ -25,6 +25,7 @@ type State struct {
 	Fencing func() (verify.Verdict, error) // waits for the check that continues after an application's restore; otherwise nil
 }
 
+// Judge implements Workflow.
 func (s *State) Judge(ctx context.Context, runErr error) error {
 	return s.RecordIncidents(ctx, runErr, func(ctx context.Context) (verify.Verdict, error) { return s.Drill.Verify(ctx, s.Recovery) })
 }
@@ -92,7 +93,8 @@ func (s *State) recordExits(ctx context.Context, err error) error {
 		defer cancel()
 	}
 	exits := readiness.UnexpectedExits(ctx, d.clusters)
-	wasReady := !d.events.At(artifacts.EventReady).IsZero() || !d.events.At(artifacts.EventAgreed).IsZero() // a backup check has no original cluster
+	// A backup check has no original cluster.
+	wasReady := !d.events.At(artifacts.EventReady).IsZero() || !d.events.At(artifacts.EventAgreed).IsZero()
 	if !interrupted && len(exits) > 0 {
 		if rejection := d.rejectedFlag(ctx, wasReady); rejection != nil {
 			return rejection

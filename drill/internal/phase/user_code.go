@@ -45,6 +45,7 @@ func (d *Drill) ExternalAccess() (access harness.Access, err error) {
 	return access, err
 }
 
+// CheckOwnCodeRuntime returns an error wrapping ErrUsage if the runtime cannot use the user's backup and restore code.
 func CheckOwnCodeRuntime(runtime harness.Runtime) error {
 	if err := ownrecovery.CheckRuntime(runtime.Name()); err != nil {
 		return fmt.Errorf("%w: %w", spec.ErrUsage, err)

@@ -17,7 +17,8 @@ const restoreDuration = 3 * time.Second
 // abortRestore starts a restore, and kills etcdutl or the restored members at a random point.
 func abortRestore(ctx context.Context, d *phase.Drill, plan recovery.Plan) error {
 	delay := time.Duration(d.Spec().Stream(spec.StreamMoment).Int64N(int64(restoreDuration)))
-	if err := d.Events().Emit(artifacts.EventEntered, "%s, which will be interrupted after %s", spec.Restoring, delay.Round(time.Millisecond)); err != nil {
+	const text = "%s, which will be interrupted after %s"
+	if err := d.Events().Emit(artifacts.EventEntered, text, spec.Restoring, delay.Round(time.Millisecond)); err != nil {
 		return err
 	}
 	abortCtx, cancel := context.WithTimeout(ctx, delay)

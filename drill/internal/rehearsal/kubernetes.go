@@ -17,7 +17,7 @@ import (
 // configMapsPerChange is the number of ConfigMaps for each kind of change after the backup: create, update and delete.
 const configMapsPerChange = 10
 
-// KubernetesRehearsal is the workflow in which a kube-apiserver, and a client that caches all its objects, keep running while their etcd
+// kubernetesRehearsal is the workflow in which a kube-apiserver, and a client that caches all its objects, keep running while their etcd
 // cluster is lost and restored.
 type kubernetesRehearsal struct {
 	phase.State
@@ -31,7 +31,7 @@ func (k *kubernetesRehearsal) Run(ctx context.Context) error {
 	return k.verifyData(ctx)
 }
 
-// VerifyData compares the restored members with the backup, and runs the checks that follow.
+// verifyData compares the restored members with the backup, and runs the checks that follow.
 func (k *kubernetesRehearsal) verifyData(ctx context.Context) error {
 	evidence := k.Recovery.Evidence(k.Drill.Required(), k.Recovery.IdentityAfterOutage())
 	evidence.Witness = verify.BySource
@@ -105,7 +105,7 @@ func (k *kubernetesRehearsal) backUpAndChange(ctx context.Context, cluster *harn
 	)
 }
 
-// FailAndRestore injects the fault and restores the cluster from the snapshot.
+// failAndRestore injects the fault and restores the cluster from the snapshot.
 func (k *kubernetesRehearsal) failAndRestore(ctx context.Context, cluster *harness.Cluster) (err error) {
 	d := k.Drill
 	rec := &k.Recovery

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"net"
-	"path/filepath"
 	"testing"
 	"time"
 
@@ -17,6 +16,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
+	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
 
 func TestRunbookTestReportsWhatClientsSaw(t *testing.T) {
@@ -50,15 +50,12 @@ func TestRunbookTestReportsWhatClientsSaw(t *testing.T) {
 	}
 }
 
-// openTestDrill returns a drill on an unresponsiveRuntime whose site has not been opened yet.
+// openTestDrill returns a drill on a runtime that runs nothing.
 func openTestDrill(t *testing.T, s spec.Spec) *phase.Drill {
 	t.Helper()
-	opts := phase.Options{Runtime: stubs.UnresponsiveRuntime{}, StateDir: t.TempDir(), Folder: filepath.Join(t.TempDir(), "drill")}
-	d := phase.New(s, opts)
-	if err := d.OpenWorkspace(); err != nil {
-		t.Fatal(err)
-	}
-	if err := d.OpenRun(t.Context()); err != nil {
+	opts := phase.Options{Runtime: stubs.IdleRuntime{}, StateDir: t.TempDir(), Folder: t.TempDir(), Worker: offline.Worker{Path: "unused"}}
+	d, err := phase.OpenFor(t.Context(), s, opts)
+	if err != nil {
 		t.Fatal(err)
 	}
 	return d
