@@ -14,6 +14,8 @@ type MemberHash struct {
 	HashKV uint32 `json:"hashKV"`
 	From   int64  `json:"from"`            // the compact revision above which HashKV was computed; 0 or less if there is none
 	Fault  string `json:"fault,omitempty"` // the reason why HashKV is missing
+	// Compacted is set if HashKV is missing because the member has compacted the revision.
+	Compacted bool `json:"compacted,omitempty"`
 	// Applied is the Raft index that the member had applied when it was at Revision; 0 if unknown.
 	Applied  uint64 `json:"applied,omitempty"`
 	Revision int64  `json:"revision,omitempty"`

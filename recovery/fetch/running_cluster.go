@@ -14,6 +14,8 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/grpc"
 
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/internal/sys/memberstatus"
@@ -191,6 +193,8 @@ type Said struct {
 	From int64
 	// Fault is the reason why there is no hash. It is empty on success.
 	Fault string
+	// Compacted is set if there is no hash because the member has compacted the revision.
+	Compacted bool
 }
 
 // MaxHashedBytes is the size of the largest database whose hash is requested, because a member delays writes while it computes a hash.
@@ -208,6 +212,7 @@ func (l Living) Hashes(ctx context.Context, members []MemberStatus, revision int
 			result.Fault = fmt.Sprintf("hashing its %d MiB database would delay writes", member.DBBytes>>20)
 		} else if err := l.hash(ctx, member, revision, &result); err != nil {
 			result.Fault = err.Error()
+			result.Compacted = errors.Is(err, rpctypes.ErrCompacted)
 		}
 		hashes = append(hashes, result)
 	}

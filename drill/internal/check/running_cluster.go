@@ -3,9 +3,6 @@ package check
 import (
 	"cmp"
 	"context"
-	"strings"
-
-	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
 	"github.com/etcd-drill/etcd-drill/drill/internal/phase"
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
@@ -137,7 +134,7 @@ func forRunningCluster(required verify.Required, origin *external.Cluster, hashe
 		names = append(names, name)
 	}
 	for _, hash := range hashes {
-		if strings.Contains(hash.Fault, rpctypes.ErrCompacted.Error()) { // the cluster has been compacted since the snapshot
+		if hash.Compacted { // the cluster has been compacted since the snapshot
 			required = required.WaiveFor(verify.OtherRevisions, verify.CheckRunningCluster, hash.Member)
 		}
 	}

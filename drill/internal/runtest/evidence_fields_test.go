@@ -70,7 +70,7 @@ func otherFields() map[string]string {
 		"MemberStatus":    "Name Endpoint PlannedPeerURL Fault Cluster Member Leader Revision Applied Hash Version Learner Alarms InBackup Log",
 		"ExpectedSize":    "Voters Required Waited",
 		"BetterSource":    "Name Revisions",
-		"MemberHash":      "From Fault Applied Revision Apart",
+		"MemberHash":      "From Fault Compacted Applied Revision Apart",
 		"Incident":        "Kind Text Findings RestorePoint Recovery MemberLists Clients",
 		"Finding":         "Kind Outcome Member Key Revision Text Do",
 		"MemberList":      "When Member Expected Reported",

@@ -87,6 +87,7 @@ func (c *Cluster) HashesAt(ctx context.Context, revision int64) []verify.MemberH
 		hash.HashKV = s.HashKV
 		hash.From = s.From
 		hash.Fault = s.Fault
+		hash.Compacted = s.Compacted
 		hashes = append(hashes, hash)
 		c.hashes[s.Member.Member] = s.HashKV
 	}
