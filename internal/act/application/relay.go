@@ -16,7 +16,7 @@ import (
 )
 
 // Relay gives each member a client URL on loopback that outlives restarts and restores, and can keep the application's requests from the
-// cluster while it is verified. The zero value relays for no member.
+// cluster while it is verified.
 //
 // A URL behaves like the member's own port, whatever the fault: it accepts connections while the member's process listens, ignores them
 // while the member is unreachable, and refuses them otherwise.
