@@ -22,12 +22,17 @@ func TestCopiesOfATestBinaryRunNoTests(t *testing.T) {
 			}
 			imports := slices.Concat(found.TestImports, found.XTestImports)
 			startsCopies := slices.Contains(imports, module+"/harness/linked")
-			handlesCopies := strings.Contains(tests.String(), "linked.Main()") || slices.Contains(imports, module+"/drill/drilltest")
+			handlesCopies := strings.Contains(tests.String(), "linked.Main()") || slices.ContainsFunc(imports, callsLinkedMain)
 			if startsCopies && !handlesCopies {
 				t.Errorf("on %s, the tests of %s use the embedded etcd, but do not call linked.Main", system, p.name())
 			}
 		}
 	}
+}
+
+// callsLinkedMain reports whether a package calls linked.Main when it is initialized.
+func callsLinkedMain(path string) bool {
+	return path == module+"/drill/drilltest" || path == module+"/drill/internal/runtest"
 }
 
 // macOS has BSD's tools, bash 3.2 and make 3.81.

@@ -108,6 +108,9 @@ func TestHashesAtCompactionRevision(t *testing.T) {
 	if len(hashes) != 1 || hashes[0].Fault != "" || hashes[0].From != now.Header.Revision {
 		t.Errorf("got %+v, want one hash from compaction revision %d", hashes, now.Header.Revision)
 	}
+	if hashes = l.Hashes(ctx, members, now.Header.Revision-1); len(hashes) != 1 || !hashes[0].Compacted {
+		t.Errorf("got %+v, want a result that says that the revision has been compacted", hashes)
+	}
 }
 
 func TestEndpointsOfTwoClustersAreRefused(t *testing.T) {

@@ -1,6 +1,7 @@
 package phase
 
 import (
+	"reflect"
 	"testing"
 
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
@@ -15,5 +16,13 @@ func TestOriginalSizeCountsUnnamedMembers(t *testing.T) {
 	d.AdaptToBackup(source, "")
 	if d.Spec().Members != 3 {
 		t.Errorf("got %d members, want 3", d.Spec().Members)
+	}
+}
+
+func TestWorkflowsCannotAssignAFieldOfTheDrill(t *testing.T) {
+	for _, field := range reflect.VisibleFields(reflect.TypeFor[Drill]()) {
+		if field.IsExported() {
+			t.Errorf("Drill.%s is exported. Add a getter to getters.go, or a method to adapt.go", field.Name)
+		}
 	}
 }
