@@ -13,7 +13,7 @@ import (
 var errTestFailed = errors.New("the test ended early")
 
 // StartWorkload starts the workload of the spec instead of your application, and returns when it has written Spec.Keys keys. Call it right
-// after Start, and write no keys yourself.
+// after Start. Your test may write keys too, with a prefix of its own such as /myapp/.
 //
 // The data is then judged against the record of every write. When the test ends, the cluster is verified; see Finish.
 func (c *Cluster) StartWorkload() {

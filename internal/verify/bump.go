@@ -7,23 +7,23 @@ func (j *judge) checkBump() {
 	if j.ref == nil || !j.ref.bumped() {
 		return
 	}
-	j.checkMonotonic()
+	j.checkMonotonic(j.ref.startRevision)
 	for _, m := range j.ev.Restored {
 		j.checkGap(m)
 	}
 }
 
-// checkMonotonic checks that the bump is large enough for etcd to cancel a watch that resumes after the old cluster's last revision. etcd
-// cancels a watch that starts below the compaction point, but not at it (server/storage/mvcc/watcher_group.go, chooseAll).
-func (j *judge) checkMonotonic() {
+// checkMonotonic checks that a bump to start is large enough for etcd to cancel a watch that resumes after the old cluster's last
+// revision. etcd cancels a watch that starts below the compaction point, but not at it (server/storage/mvcc/watcher_group.go, chooseAll).
+func (j *judge) checkMonotonic(start int64) {
 	seen := j.index.maxRevision
 	const text = "the revision bump is too small: the old cluster acknowledged revision %d, but the restored members start at %d"
 	switch resumesAt := seen + 1; {
-	case resumesAt < j.ref.startRevision:
+	case resumesAt < start:
 	case j.ev.OwnCode != nil && j.ev.OwnCode.UnaskedBump:
-		j.findings.hazard(text, seen, j.ref.startRevision)
+		j.findings.hazard(text, seen, start)
 	default:
-		j.findings.fail(CheckBump, Finding{Kind: Rewound, Revision: seen}, text, seen, j.ref.startRevision)
+		j.findings.fail(CheckBump, Finding{Kind: Rewound, Revision: seen}, text, seen, start)
 	}
 }
 

@@ -151,7 +151,7 @@ func clusterChecks() []checkInfo {
 		{
 			check:    CheckOwnCode,
 			name:     "your recovery code",
-			question: "Did your code keep the keys, leases and users that the cluster had at the backup?",
+			question: "Did your code restore the keys, leases and users that the old cluster had?",
 			since:    9,
 			judge:    (*judge).checkOwnCode,
 			claim:    (*judge).ownCodeClaim,

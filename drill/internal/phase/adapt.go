@@ -62,3 +62,7 @@ func (d *Drill) UseRelay(relay *application.Relay) {
 
 // AdviseFlags makes errors name the command's flags instead of Go fields and methods.
 func (d *Drill) AdviseFlags() { d.policy.advisesFlags = true }
+
+// AdmitOtherWriters records that somebody besides the workload has got a member's address, and may write keys of their own from now on.
+// It applies to the whole run, and is safe for concurrent use.
+func (d *Drill) AdmitOtherWriters() { d.hasOtherWriters.Store(true) }

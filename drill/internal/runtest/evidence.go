@@ -41,6 +41,9 @@ func RequireEvidence(t *testing.T, name string, run Run) {
 	if result, err := run(ctx, t, opts); err != nil || result.Result() != report.Passed {
 		t.Fatalf("the healthy run did not pass: %v: %+v", err, result.Verdict)
 	}
+	if name != "observation" { // it shares the user's cluster, and has a prefix of its own
+		expectReservedKeys(t, opts.Folder)
+	}
 	dir := copyRun(t, opts.Folder)
 	if got := resultOf(dir); got != report.Passed || len(collectors) == 0 {
 		t.Fatalf("got %s for the stored run, which has the collectors %v", got, collectors)

@@ -40,6 +40,7 @@ func decisiveFields() map[string]verify.Check { //nolint:funlen // one table
 		"RestoreAttempt.Accepted":     verify.CheckHashCheck,
 		"RestoreAttempt.Refusal":      verify.CheckHashCheck,
 		"Evidence.OwnCode":            verify.CheckOwnCode,
+		"OwnCode.At":                  verify.CheckOwnCode,
 		"OwnCode.From":                verify.CheckOwnCode,
 		"Scenario.Trials":             verify.CheckContract,
 		"Trial.Name":                  verify.CheckContract,

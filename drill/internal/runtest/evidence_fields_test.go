@@ -22,16 +22,17 @@ func attachedFields() map[string]string {
 // otherFields returns the remaining fields, by type. Each describes the run, reports a problem, or can be zero in a run that passes.
 func otherFields() map[string]string {
 	return map[string]string{
-		"BackupTools":    "Unavailable Revision Member MemberRevision",
-		"HashCheck":      "Command Unavailable",
-		"OwnCode":        "Backup Restore To Keys Leases Uncompared LaterAuth UnaskedBump ReusedID",
+		"BackupTools": "Unavailable Revision Member MemberRevision",
+		"HashCheck":   "Command Unavailable",
+		"OwnCode": "Backup Restore To Keys Leases Took Expired Renumbered BumpedTo LostAuth LostAuthWithin DroppedAlarms Uncompared " +
+			"LaterAuth UnaskedBump ReusedID",
 		"Trial":          "Promise Version Problem Unavailable",
 		"KeptKeys":       "Member Revision ReadAt Same Uncompared Missing Changed Unexpected",
 		"SnapshotStatus": "Command Failure Entries",
 		"SnapshotFacts":  "Hash Revision Keys SizeBytes",
 
 		"Evidence": "Format Witness Source Origin Disarmed Demands Runbook Leaderless ReadBy Incidents Incomplete CrashTested " +
-			"CrashTestSkipped Ledgers Scenario ElectionTimeout KeptKeys",
+			"CrashTestSkipped Ledgers Scenario ElectionTimeout KeptKeys OtherWriters",
 		"Scenario":       "LastSteps Finished LeftUnrestored AddressGiven UsedOwnCode Lineage Warnings",
 		"Stage":          "Version SawJoin",
 		"Rollout":        "Unused",
@@ -44,7 +45,7 @@ func otherFields() map[string]string {
 		"Taken":          "From Name At",
 		"State":          "Auth Alarms Members StorageVersion ClusterVersion DowngradeTo Leases",
 		"Auth":           "Enabled Revision Users Roles Cut",
-		"User":           "Name Roles",
+		"User":           "Name Roles Password",
 		"Role":           "Name Permissions",
 		"Permission":     "Type Key End",
 		"Alarm":          "Member Type",

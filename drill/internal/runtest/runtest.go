@@ -3,6 +3,7 @@ package runtest
 import (
 	"context"
 	"errors"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -13,6 +14,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/host"
 	"github.com/etcd-drill/etcd-drill/harness/linked"
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
+	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
@@ -102,5 +104,26 @@ func MustPass(t *testing.T, s drill.Spec, opts drill.Options) drill.Report {
 	if err != nil || result.Result() != report.Passed {
 		t.Fatalf("%s did not pass: %v: %+v", result.Title, err, result.Verdict.Findings)
 	}
+	expectReservedKeys(t, opts.Folder)
 	return result
+}
+
+// expectReservedKeys checks that every key in a run's ledgers is reserved for the workload. A test could otherwise write it, and hide
+// damage to it.
+func expectReservedKeys(t *testing.T, dir string) {
+	t.Helper()
+	for _, f := range append(historiesOf(dir), artifacts.Folder(dir)) {
+		for _, path := range []string{f.Ledger(), f.CrashTest().Ledger()} {
+			if _, err := os.Stat(path); err != nil {
+				continue
+			}
+			for entry, err := range ledger.ReadEntries(artifacts.Opener(path)) {
+				for _, change := range Must(entry, err)(t).Changes {
+					if !change.Key.IsWorkloads() {
+						t.Fatalf("the ledger has the key %q. Add its prefix to ledger.Key.IsWorkloads and to the manual", change.Key)
+					}
+				}
+			}
+		}
+	}
 }

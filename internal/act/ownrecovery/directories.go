@@ -39,7 +39,7 @@ const (
 const fillAllOrFirst = "Restore every member with the initial cluster that it is given, or only the first member as a cluster of one."
 
 // Examine returns the directories that the named code has filled for the requests: all of them, or only the first. If they would not form
-// one cluster at one revision, the error is a *verify.ViolationError.
+// one cluster, the error is a *verify.ViolationError.
 func Examine(ctx context.Context, worker offline.Worker, code string, requests []RestoreRequest) (filled []Directory, _ error) {
 	var empty []string
 	for _, request := range requests {
@@ -57,7 +57,7 @@ func Examine(ctx context.Context, worker offline.Worker, code string, requests [
 		text := fmt.Sprintf("%s reported success, but put nothing in the data directory of %s", code, english.WordSeries(empty, "and"))
 		return nil, verify.OwnCodeFailure(verify.NotRestored, text, fillAllOrFirst)
 	}
-	return filled, cmp.Or(checkOneCluster(code, filled), checkOneRevision(code, filled))
+	return filled, checkOneCluster(code, filled)
 }
 
 func examine(ctx context.Context, worker offline.Worker, code string, request RestoreRequest) (dir Directory, err error) {
@@ -115,18 +115,6 @@ func checkOneCluster(code string, filled []Directory) error {
 	case filled[0].Cluster != identity.ComputeClusterID(members):
 		text := fmt.Sprintf("%s restored %s with an initial cluster that has other members", code, english.WordSeries(names, "and"))
 		return verify.OwnCodeFailure(verify.WrongID, text, fillAllOrFirst)
-	}
-	return nil
-}
-
-func checkOneRevision(code string, filled []Directory) error {
-	first := filled[0]
-	for _, dir := range filled {
-		if dir.Database.RestorePoint != first.Database.RestorePoint {
-			text := fmt.Sprintf("%s restored the members from different backups or with different bumps: %s is at revision %d, but %s is at %d",
-				code, first.Name, first.Database.RestorePoint, dir.Name, dir.Database.RestorePoint)
-			return verify.OwnCodeFailure(verify.Diverged, text, "Restore every member from the same data, with the same bump.")
-		}
 	}
 	return nil
 }

@@ -242,7 +242,7 @@ func (r *replay) readBackup(ctx context.Context, name string) (b *base, err erro
 	if err := b.read(); err != nil {
 		return b, err
 	}
-	return b, b.findOverlap(r.sources)
+	return b, b.findOverlap(r.sources, r.IsSameCluster)
 }
 
 func (b *base) isCopyOf(other *base) bool {

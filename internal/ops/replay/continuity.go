@@ -126,8 +126,8 @@ type overlap struct {
 	isProof bool
 }
 
-// findOverlap sets the base's overlap.
-func (b *base) findOverlap(sources []*source) error {
+// findOverlap sets the base's overlap. For isSameCluster, see Options.IsSameCluster.
+func (b *base) findOverlap(sources []*source, isSameCluster bool) error {
 	s := b.overlapping(sources)
 	if s == nil {
 		return nil
@@ -145,6 +145,8 @@ func (b *base) findOverlap(sources []*source) error {
 	case recent.includeNewest && lacksPut:
 		b.overlap.conflict = fmt.Sprintf("the backup lacks the write of entry %d, although its Raft index is %d. "+
 			"etcd 3.5.0 to 3.5.2 can save such a backup", recent.lastCertain, b.position.Index)
+	case isSameCluster:
+		b.overlap.isProof = true
 	case !recent.includeNewest && (lacksPut || hasUnloggedPut):
 		b.overlap.conflict = fmt.Sprintf("the writes up to its entry %d do not include the backup's newest one", b.position.Index)
 	default:

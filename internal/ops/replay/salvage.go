@@ -173,7 +173,7 @@ func (r *replay) writeBase(ctx context.Context, origin *base, state *salvage.Bas
 	if err := b.read(); err != nil {
 		return nil, err
 	}
-	return b, b.findOverlap(r.sources)
+	return b, b.findOverlap(r.sources, r.IsSameCluster)
 }
 
 // writeState creates a database of about a given size.

@@ -1,0 +1,48 @@
+package ownrecovery
+
+import (
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+
+	"github.com/etcd-drill/etcd-drill/harness/identity"
+	"github.com/etcd-drill/etcd-drill/internal/etcdfile/wal"
+	"github.com/etcd-drill/etcd-drill/internal/ledger"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+)
+
+// Requests collects what a cluster's databases do not show about its history: the leases, alarms, users and roles that it has had between
+// them. Pass it the cluster's requests in order.
+type Requests struct {
+	digestKey []byte
+	grants    []ledger.Lease
+	alarms    []ledger.Alarm
+	auth      []ledger.Auth // every state; never empty
+}
+
+// NewRequests returns the collector for the requests that follow the given state of the users and roles.
+func NewRequests(auth ledger.Auth, digestKey []byte) *Requests {
+	return &Requests{digestKey: digestKey, auth: []ledger.Auth{auth}}
+}
+
+// Add takes the next entry of the cluster's log.
+func (r *Requests) Add(entry wal.Entry) {
+	request := entry.Request()
+	if grant := request.GetLeaseGrant(); grant != nil {
+		r.grants = append(r.grants, ledger.Lease{ID: grant.GetID(), TTL: max(grant.GetTTL(), 1)})
+	}
+	if alarm := request.GetAlarm(); alarm.GetAction() == pb.AlarmRequest_ACTIVATE {
+		r.alarms = append(r.alarms, ledger.Alarm{Member: identity.MemberID(alarm.GetMemberID()), Type: alarm.GetAlarm().String()})
+	}
+	if ChangesAuth(entry) {
+		r.auth = append(r.auth, applyAuth(r.auth[len(r.auth)-1], request, r.digestKey))
+	}
+}
+
+// AddTo adds what the requests show to a cluster whose last state is the result of those requests. etcd may have rejected a request for a
+// reason that applyAuth does not know, so the states of the users and roles count only if they lead to the real result.
+func (r *Requests) AddTo(old *verify.OldCluster) {
+	old.Grants = r.grants
+	old.Alarms = r.alarms
+	if verify.SameAuth(r.auth[len(r.auth)-1], old.Last.State.Auth) {
+		old.Auth = r.auth
+	}
+}

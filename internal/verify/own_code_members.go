@@ -1,0 +1,118 @@
+package verify
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+
+	"github.com/etcd-drill/etcd-drill/internal/ledger"
+)
+
+// CompareMembers checks that the user's code has given a member the same data as the first member. It returns a *ViolationError for a
+// difference. Only the first member's data then needs to be compared with the old cluster's.
+func (o *OwnCode) CompareMembers(firstName, name string, first, other Database) error {
+	f, err := firstDatabaseDifference(first, other)
+	if err != nil || f == nil {
+		return err
+	}
+	f.Kind = Diverged
+	f.Outcome = Damaged
+	f.Member = name
+	f.Text = fmt.Sprintf("%s restored the members from different backups, or changed one of them. Compared with %s, on %s %s",
+		o.Restore, firstName, name, f.Text)
+	f.Do = "Restore every member from the same data, with the same bump. If your code runs etcd, restore only the first member."
+	return ownCodeError(*f)
+}
+
+// firstDatabaseDifference returns the finding for the first difference between two databases, or nil.
+func firstDatabaseDifference(want, got Database) (*Finding, error) {
+	if f, err := firstKeyDifference(want.Keys, got.Keys); f != nil || err != nil {
+		return f, err
+	}
+	if findings := authDifferences(want.State.Auth, got.State.Auth); len(findings) > 0 {
+		return &Finding{Text: firstOf(textsOf(findings))}, nil
+	}
+	for _, id := range slices.Sorted(slices.Values(slices.AppendSeq(slices.Collect(maps.Keys(want.Leases)), maps.Keys(got.Leases)))) {
+		switch expected, actual := want.Leases[id].TTL, got.Leases[id].TTL; {
+		case expected == actual:
+		case actual == 0:
+			return &Finding{Text: "lease " + leaseID(id) + " is missing"}, nil
+		case expected == 0:
+			return &Finding{Text: "lease " + leaseID(id) + " is unexpected"}, nil
+		default:
+			return &Finding{Text: fmt.Sprintf("lease %s has the TTL %ds instead of %ds", leaseID(id), actual, expected)}, nil
+		}
+	}
+	switch {
+	case !slices.Equal(want.State.Alarms, got.State.Alarms):
+		return &Finding{Text: "the alarms differ"}, nil
+	case want.Revision != got.Revision:
+		return &Finding{Text: fmt.Sprintf("the revision is %d instead of %d", got.Revision, want.Revision)}, nil
+	case want.Compacted != got.Compacted:
+		return &Finding{Text: fmt.Sprintf("the history is compacted to revision %d instead of %d", got.Compacted, want.Compacted)}, nil
+	}
+	return firstHistoryDifference(want.History, got.History, want.Compacted, want.Revision)
+}
+
+// firstKeyDifference returns the finding for the first key in which two keyspaces differ, or nil.
+func firstKeyDifference(want, got ledger.Stream[ledger.KeyValue]) (*Finding, error) {
+	expected := ledger.NewCursor(orEmpty(want))
+	actual := ledger.NewCursor(orEmpty(got))
+	defer expected.Stop()
+	defer actual.Stop()
+	for expected.OK || actual.OK {
+		key := expected.Head.Key
+		if isUnexpected := !expected.OK || actual.OK && actual.Head.Key < key; isUnexpected {
+			key = actual.Head.Key
+		}
+		if f := keyDifference(takeKeyOrZero(expected, key), takeKeyOrZero(actual, key)); f != nil {
+			return f, cmp.Or(expected.Err, actual.Err)
+		}
+	}
+	return nil, cmp.Or(expected.Err, actual.Err)
+}
+
+// firstHistoryDifference returns the finding for the first record in which two histories differ after one revision and up to another, or
+// nil. The order of the records within a revision does not matter.
+func firstHistoryDifference(want, got ledger.Stream[ledger.Record], after, last int64) (f *Finding, _ error) {
+	expected := ledger.NewCursor(groupByRevision(orEmpty(want), after))
+	actual := ledger.NewCursor(groupByRevision(orEmpty(got), after))
+	defer expected.Stop()
+	defer actual.Stop()
+	next := func(c *ledger.Cursor[revisionGroup]) int64 {
+		if !c.OK {
+			return math.MaxInt64
+		}
+		return c.Head.Rev
+	}
+	take := func(c *ledger.Cursor[revisionGroup], revision int64) []ledger.Record {
+		if next(c) != revision {
+			return nil
+		}
+		return sortedByKey(c.Take().Records)
+	}
+	for f == nil && min(next(expected), next(actual)) <= last {
+		revision := min(next(expected), next(actual))
+		byKey := func(a, b ledger.Record) int { return cmp.Compare(a.Key, b.Key) }
+		mergeJoin(take(expected, revision), take(actual, revision), byKey, func(a, b *ledger.Record) { f = cmp.Or(f, recordDifference(a, b)) })
+	}
+	return f, cmp.Or(expected.Err, actual.Err)
+}
+
+// recordDifference returns the finding for two records of one key and revision, of which one may be nil. It returns nil if they are equal.
+func recordDifference(want, got *ledger.Record) *Finding {
+	kind, problem := Changed, "differs"
+	switch {
+	case got == nil:
+		kind, problem = Missing, "is missing"
+	case want == nil:
+		kind, problem = Phantom, "is unexpected"
+	case keyValueOf(*want) == keyValueOf(*got) && want.Delete == got.Delete:
+		return nil
+	}
+	record := cmp.Or(want, got)
+	text := fmt.Sprintf("the change to %q at revision %d %s", record.Key, record.Rev, problem)
+	return &Finding{Kind: kind, Key: record.Key, Revision: record.Rev, Text: text}
+}
