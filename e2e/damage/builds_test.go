@@ -37,6 +37,9 @@ func TestMain(m *testing.M) {
 		must(defect(name).apply(os.Args[1]))
 		return
 	}
+	if url := os.Getenv(commandEnv); url != "" {
+		os.Exit(forwardCommand(url))
+	}
 	etcdtest.ClearCIEnvironment()
 	must(os.Setenv("ETCD_DRILL_RUNTIME", "process")) // the builds are scripts
 	temp := value(os.MkdirTemp("", "damage-"))

@@ -1,13 +1,15 @@
 // Package damage_test generates scenarios in which etcd loses or changes acknowledged keys, and requires that none of them passes, whatever
-// the entry point and the later steps.
+// the entry point and the later steps. The files named own_* do the same for changes that the user's restore code makes.
 package damage_test
 
 import (
 	"fmt"
 	"math/rand/v2"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"sync"
 	"testing"
 
 	"github.com/onsi/gomega"
@@ -73,10 +75,7 @@ func TestDamageIsNeverGreen(t *testing.T) {
 	if etcdtest.RunsLive() {
 		first, last = etcdtest.Seeds(t)
 	}
-	program := filepath.Join(t.TempDir(), "etcd-drill")
-	if out, err := exec.Command("go", "build", "-ldflags=-s -w", "-o", program, "../../cmd/etcd-drill").CombinedOutput(); err != nil {
-		t.Fatalf("build the binary: %v\n%s", err, out)
-	}
+	program := buildProgram(t)
 	for seed := first; seed <= last; seed++ {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			t.Parallel()
@@ -97,6 +96,23 @@ func TestDamageIsNeverGreen(t *testing.T) {
 			g.Expect(got.report.Result()).To(gomega.Equal(report.Passed), "the run without damage:\n%s", got.text)
 		})
 	}
+}
+
+// builtProgram builds etcd-drill once, in the directory that TestMain removes.
+var builtProgram = sync.OnceValues(func() (string, error) {
+	program := filepath.Join(value(os.MkdirTemp("", "program-")), "etcd-drill")
+	if out, err := exec.Command("go", "build", "-ldflags=-s -w", "-o", program, "../../cmd/etcd-drill").CombinedOutput(); err != nil {
+		return "", fmt.Errorf("build the binary: %w\n%s", err, out)
+	}
+	return program, nil
+})
+
+func buildProgram(t *testing.T) string {
+	program, err := builtProgram()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return program
 }
 
 // value returns the result of a call that sets up a test.
