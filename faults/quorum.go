@@ -45,6 +45,9 @@ type Proof struct {
 	// that fails serializable reads for 10s also counts, and is described in Wrong. If there are no survivors, nothing may respond on any
 	// victim's client port.
 	Lost bool `json:"lost"`
+	// Committed reports whether a survivor committed a write after the fault took effect. If neither it nor Lost is set, the observation
+	// has shown neither outcome.
+	Committed bool `json:"committed,omitempty"`
 	// Since is the earliest time from which all survivors were seen without a leader.
 	Since time.Time `json:"since"`
 	// At is the time at which the observation ended.
@@ -115,11 +118,11 @@ func observeQuorum(ctx context.Context, o *Outage, urls map[string]string) (Proo
 	proof.At = time.Now()
 	timedOut := await.Err(observeCtx) != nil && await.Err(ctx) == nil
 	if err != nil && timedOut && o.Traits().Degrades() {
-		return Proof{At: proof.At, Reason: "the cluster had a leader intermittently"}, nil
+		return Proof{At: proof.At, Reason: "no member served a linearizable read, but not every member stayed without a leader"}, nil
 	}
 	var kept quorumKeptError
 	if errors.As(err, &kept) {
-		return Proof{At: proof.At, Reason: kept.reason}, nil
+		return Proof{At: proof.At, Reason: kept.reason, Committed: commitsWrite(ctx, o)}, await.Err(ctx)
 	}
 	if err != nil {
 		return Proof{}, err

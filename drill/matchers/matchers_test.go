@@ -29,7 +29,7 @@ func keptOutage() *drill.Outage {
 		Target:    faults.Minority,
 		Victims:   []string{"m1"},
 		Survivors: []string{"m2", "m3"},
-		Proof:     faults.Proof{Reason: "m2 answered a linearizable read 12ms after the fault took effect"},
+		Proof:     faults.Proof{Committed: true, Reason: "m2 answered a linearizable read 12ms after the fault took effect"},
 	}}
 }
 
@@ -43,6 +43,10 @@ func totalOutage() *drill.Outage {
 }
 
 func unknownOutage() *drill.Outage { return &drill.Outage{Outage: &faults.Outage{Fault: "kill"}} }
+
+func timedOutOutage() *drill.Outage {
+	return &drill.Outage{Outage: &faults.Outage{Fault: "slow-disk", Proof: faults.Proof{Reason: "the observation timed out"}}}
+}
 
 func intact() drill.Verdict {
 	return drill.Verdict{Outcome: drill.Intact, RestorePoint: 1032, Claims: []drill.Claim{
@@ -83,6 +87,7 @@ func TestMatch(t *testing.T) {
 		"kept quorum is kept":                   {matchers.HaveKeptQuorum(), keptOutage(), true},
 		"lost quorum is not kept":               {matchers.HaveKeptQuorum(), lostOutage(), false},
 		"unknown quorum state is not kept":      {matchers.HaveKeptQuorum(), unknownOutage(), false},
+		"a timeout is not kept":                 {matchers.HaveKeptQuorum(), timedOutOutage(), false},
 		"intact is intact":                      {matchers.BeIntact(), intact(), true},
 		"damaged is not intact":                 {matchers.BeIntact(), damaged(), false},
 		"inconclusive is not intact":            {matchers.BeIntact(), inconclusive(), false},
@@ -114,6 +119,7 @@ func TestMatchRejectsInvalidInput(t *testing.T) {
 	}{
 		"nil outage":           {matchers.HaveLostQuorum(), (*drill.Outage)(nil), []string{"HaveLostQuorum", "Inject", "*drill.Outage"}},
 		"empty outage":         {matchers.HaveKeptQuorum(), &drill.Outage{}, []string{"HaveKeptQuorum", "*drill.Outage"}},
+		"a timeout":            {matchers.HaveLostQuorum(), timedOutOutage(), []string{"cannot tell", "no committed write", "timed out"}},
 		"a number":             {matchers.HaveLostQuorum(), 3, []string{"a int: 3"}},
 		"untyped nil":          {matchers.BeIntact(), nil, []string{"BeIntact", "drill.Verdict", "nil"}},
 		"a pointer to verdict": {matchers.BeDamaged(), &verdict, []string{"BeDamaged", "verify.Verdict"}},
