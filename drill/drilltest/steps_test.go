@@ -42,3 +42,10 @@ func TestAnApplicationMeetsAFullQuota(t *testing.T) {
 	g.Expect(client.Put(t.Context(), "key", "value")).Error().NotTo(gomega.HaveOccurred())
 	etcd.Finish()
 }
+
+func TestAnOversizedPutDoesNotShowThatWritesFail(t *testing.T) {
+	spec := smallSpec(t)
+	spec.EtcdFlags = "max-request-bytes=3000"
+	etcd, _, _ := startSingle(t, spec)
+	requireFailure(t, "cannot tell", func() { etcd.Do("expect: no-writes") })
+}
