@@ -2,11 +2,14 @@ package engine
 
 import (
 	"context"
+	"time"
 
 	"github.com/etcd-drill/etcd-drill/drill/internal/phase"
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/collect"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/scenario"
+	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
 // Steps is a cluster with a workload, to which a test sends single steps.
@@ -43,6 +46,22 @@ func (s Steps) RunUnchecked(ctx context.Context, text string) (modelErr, etcdErr
 	}
 	return nil, e.narrate(report.ScenarioStep{Text: text}, text, text, func() error { return e.runAll(ctx, steps) })
 }
+
+// AwaitQuorum is like "expect: quorum", but gives up after one attempt with the given timeout.
+func (s Steps) AwaitQuorum(ctx context.Context, timeout time.Duration) error {
+	e := s.fixture.steps.engine
+	return e.awaitCommit(ctx, e.state, func(ctx context.Context, m *harness.Member) error {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), timeout)
+		defer cancel()
+		if err := collect.CommitNothing(ctx, m); err != nil {
+			return await.Permanent(err)
+		}
+		return nil
+	})
+}
+
+// Member returns a member as a test gets it.
+func (s Steps) Member(name string) (*harness.Member, error) { return s.fixture.Member(name) }
 
 // Cluster returns the current members.
 func (s Steps) Cluster() *harness.Cluster { return s.fixture.steps.engine.cluster }
