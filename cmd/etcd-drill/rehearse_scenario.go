@@ -246,7 +246,8 @@ func (r *rehearseCommand) previewScenarios(ctx context.Context, specs []drill.Sp
 		})
 		documents = append(documents, parsed.String())
 		parsed.Setup.Builds = r.askBuilds(ctx, s, parsed.Steps)
-		preview := scenarioPreview{Spec: s, Warnings: r.scenarioWarnings(s, parsed)}
+		run := spec.ScenarioRun(spec.WithTimeoutFlag(ctx, r.timeout), s, r.goalsFor(s))
+		preview := scenarioPreview{Spec: s, Warnings: spec.ScenarioWarnings(s, parsed, run)}
 		for _, step := range parsed.Steps {
 			preview.Steps = append(preview.Steps, step.String())
 		}
@@ -258,24 +259,6 @@ func (r *rehearseCommand) previewScenarios(ctx context.Context, specs []drill.Sp
 	}
 	lines := strings.Split(strings.TrimSpace(strings.Join(documents, "---\n")), "\n")
 	return report.WriteLines(report.InertWriter{Out: os.Stdout}, lines) // YAML, which must not be wrapped
-}
-
-// scenarioWarnings returns the reasons why a scenario cannot pass, each with its file and line.
-func (r *rehearseCommand) scenarioWarnings(s drill.Spec, parsed scenario.Scenario) (warnings []string) {
-	goals := r.goalsFor(s)
-	run := scenario.Run{
-		Members:        s.Members,
-		HasAuth:        s.Auth,
-		HasApplication: s.App != nil,
-		Timeout:        r.timeout,
-		RTO:            goals.RTO,
-		RPO:            goals.RPO,
-		MaxLost:        goals.MaxLost,
-	}
-	for _, warning := range parsed.Warnings(run) {
-		warnings = append(warnings, spec.InScenarioFile(s, warning).Error())
-	}
-	return warnings
 }
 
 func printScenarioWarnings(previews []scenarioPreview) {

@@ -49,7 +49,8 @@ func TestSpecScenarioMissesItsTarget(t *testing.T) {
 	result := drilltest.Run(outputRecorder{TB: t, output: gbytes.NewBuffer()}, spec)
 	g.Expect(result.Result()).To(Equal(report.Failed))
 	g.Expect(result.Targets).To(ContainElement(And(HaveField("Name", "max-lost"), HaveField("Met", false))))
-	g.Expect(os.ReadFile(filepath.Join(result.Folder, "report.html"))).To(ContainSubstring("Spec.Members"))
+	g.Expect(os.ReadFile(filepath.Join(result.Folder, "report.html"))).
+		To(And(ContainSubstring("Spec.Members"), ContainSubstring("Raise max-lost")))
 }
 
 func TestSpecWarningsOfStart(t *testing.T) {
@@ -73,4 +74,13 @@ func TestBinaryIsAnInputForTheTestCache(t *testing.T) {
 	g.Expect(exec.CommandContext(t.Context(), binary, "-test.run=TestStartRefusesWhatItCannotHonor", "-test.testlogfile="+log).Run()).
 		To(Succeed())
 	g.Expect(string(value(os.ReadFile(log)))).To(MatchRegexp(`stat \Q%s\E(/\.\.)+\Q%s\E\n`, value(os.Getwd()), binary))
+}
+
+func TestAHealThatStartsNoMemberHasAWarning(t *testing.T) {
+	etcdtest.SkipIfShort(t)
+	output := gbytes.NewBuffer()
+	etcd := drilltest.Start(outputRecorder{TB: t, output: output}, singleMemberSpec())
+	etcd.Do("wipe: all")
+	etcd.Do("heal: all")
+	NewWithT(t).Expect(output).To(gbytes.Say(`warning: step 2 \(heal: all\): this step starts no member`))
 }

@@ -6,7 +6,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// EventWarning is logged for each part of a Go caller's request that has no effect.
+// EventWarning is logged for each part of a request that has no effect, and for each warning about a scenario's steps.
 const EventWarning EventName = "warning"
 
 // Activity returns the progress line for the work that follows an event. It returns "" if the event does not start any lengthy work.

@@ -17,7 +17,10 @@ type Run struct {
 	HasAuth bool
 	// HasApplication is set if an application replaces the workload, whose writes are then unknown.
 	HasApplication bool
-	Timeout        time.Duration
+	// OmitsRollout is set by a caller that gets the RolloutWarnings from the steps as they run.
+	OmitsRollout bool
+	// Timeout is 0 if it is unknown.
+	Timeout time.Duration
 	// The targets are nil if they are not set.
 	RTO     *time.Duration
 	RPO     *time.Duration
@@ -87,10 +90,12 @@ func (s Scenario) predict(run Run, random *rand.Rand) ([]warning, bool) {
 		if err != nil {
 			return nil, false
 		}
-		p.checkRollout(step, elementary, before)
+		if !run.OmitsRollout {
+			p.checkRollout(step, elementary, before)
+		}
 		for _, step := range elementary {
-			if step.Verb == Heal {
-				p.checkHeal(step, before, sim.state)
+			if text := HealWarning(step, before, sim.state); text != "" {
+				p.warn(step.Line, "heal", "%s", text)
 			}
 			if step.Restores() && step.Method != recovery.RouteReplay && !run.HasApplication {
 				p.checkRestore(step, revisions.since[step.Backup])
@@ -143,18 +148,22 @@ func (p *prediction) checkRollout(step Step, elementary []Step, before *State) {
 	}
 }
 
-// checkHeal warns if a heal has no effect, because the only members that are down have lost their data.
-func (p *prediction) checkHeal(step Step, before, after *State) {
+// HealWarning returns a warning if the step is a heal without effect, because the only members that are down have lost their data.
+// Otherwise it returns "".
+func HealWarning(step Step, before, after *State) string {
+	if step.Verb != Heal && step.Method != recovery.RouteRestart {
+		return ""
+	}
 	lost := before.names(func(m member) bool { return m.loss != nil })
 	endsFault := func(name string) bool { return !slices.Equal(before.FaultsOf(name), after.FaultsOf(name)) }
 	if len(lost) == 0 || slices.ContainsFunc(before.Members(), endsFault) {
-		return
+		return ""
 	}
 	remedy := "Use \"recover: replace\""
 	if before.NeedsRestore() {
 		remedy = "Restore a backup"
 	}
-	p.warn(step.Line, "heal", "this step starts no member, because the data of %s is lost. %s instead", strings.Join(lost, ", "), remedy)
+	return fmt.Sprintf("this step starts no member, because the data of %s is lost. %s instead", strings.Join(lost, ", "), remedy)
 }
 
 // checkGap warns if the longest gap in writes, to which the RTO applies without a recovery, is unknown. unobserved is the line of a step
