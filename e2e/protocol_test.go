@@ -196,7 +196,8 @@ var _ = Describe("rehearse --app -", Label("cli", "etcd"), func() {
 		Expect(c.do(ctx, "wipe: all", "restore: {name: a, bump: 100}").Notes).To(HaveExactElements(
 			MatchRegexp(`\ds$`), "revision 2 before the fault, 1 in the backup, 100 after the recovery", `1 leased key vanished: "/lock"`))
 
-		last := c.do(ctx, "wipe: all", "finish")
+		last := c.do(ctx, "wipe: all", "heal: all", "finish")
+		Expect(last.Warnings).To(ContainElement(ContainSubstring("starts no member")))
 		Expect(last).To(And(HaveField("Result", report.Passed), HaveField("Unverified", ContainSubstring("not verified"))))
 		c.expectExit(ctx, 0)
 		Expect(c.report().Result()).To(Equal(report.NoVerdict))

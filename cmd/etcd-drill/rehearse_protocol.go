@@ -29,6 +29,7 @@ type conversation struct {
 	report string // the run's report as text; empty if there is none
 
 	notes      []string // about the steps that have had no response
+	warnings   []string // those of the report
 	unverified string   // why the run has passed without a verification, if it has
 }
 
@@ -49,7 +50,7 @@ func (c *conversation) end(code int, unreported error) {
 	last := protocol.Response{Result: report.NoVerdict, Error: c.report}
 	switch code {
 	case exitPassed:
-		last = protocol.Response{Result: report.Passed, Unverified: c.unverified}
+		last = protocol.Response{Result: report.Passed, Warnings: c.warnings, Unverified: c.unverified}
 	case exitFailed:
 		last.Result = report.Failed
 	}
@@ -127,6 +128,7 @@ func (c *conversation) finish(ctx context.Context, cluster application.Fixture[*
 	_ = report.WriteText(&text, result, report.Style{}) // a strings.Builder does not fail
 	c.report = strings.TrimSpace(text.String())
 	c.notes = cluster.TakeNotes()
+	c.warnings = report.Warnings(result)
 	if err == nil && result.Failure == "" && verify.OnlyLeftUnrestored(result.Verdict) {
 		c.unverified = result.Verdict.Findings[0].Text
 		return nil

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"sync/atomic"
 	"testing"
 
@@ -71,14 +70,8 @@ func Start(t testing.TB, spec drill.Spec) *Cluster {
 
 // warnOfUnusedWorkload logs the warnings that apply only if the test has ended without StartWorkload. The drill has logged the others.
 func (c *Cluster) warnOfUnusedWorkload(spec drill.Spec) {
-	if c.loaded {
-		return
-	}
-	logged := drillspec.Warnings(drillspec.WithWorkload(spec))
-	for _, warning := range drillspec.Warnings(spec) {
-		if !slices.Contains(logged, warning) {
-			c.session.logProgress("warning: " + warning)
-		}
+	if !c.loaded {
+		c.session.logWarnings(drillspec.Warnings(spec))
 	}
 }
 

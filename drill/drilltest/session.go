@@ -14,6 +14,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/drill"
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
+	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
 // WithContext returns t with a context that cancels the drill. Pass the result to [Start], [Run] or [Open]:
@@ -60,8 +61,9 @@ type session struct {
 	conclude func(context.Context) error // closes the drill; nil until it is open
 	releases []func()                    // release what the drill has used, in reverse order
 
-	progress     sync.Mutex // guards lastActivity
+	progress     sync.Mutex // guards the following fields
 	lastActivity string
+	warned       []string // the warnings that have been logged
 }
 
 // newSession returns a session that is cleaned up when the test ends.
@@ -182,9 +184,24 @@ func (s *session) release() {
 func (s *session) notify(event drill.Event) {
 	s.progress.Lock()
 	defer s.progress.Unlock()
+	if event.Name == artifacts.EventWarning {
+		s.warned = append(s.warned, event.Text)
+	}
 	if activity := artifacts.Activity(event); activity != "" && activity != s.lastActivity {
 		s.lastActivity = activity
 		s.logProgress(activity)
+	}
+}
+
+// logWarnings logs the warnings that have not been logged yet.
+func (s *session) logWarnings(warnings []string) {
+	s.progress.Lock()
+	defer s.progress.Unlock()
+	for _, warning := range warnings {
+		if !slices.Contains(s.warned, warning) {
+			s.warned = append(s.warned, warning)
+			s.logProgress("warning: " + shell.Escape(warning))
+		}
 	}
 }
 

@@ -106,6 +106,7 @@ func (c *Cluster) conclude(ctx context.Context) error {
 		if err != nil {
 			return fmt.Errorf("%w\n%s", err, textOf(result))
 		}
+		c.session.logWarnings(report.Warnings(result))
 		return nil
 	case c.t.Failed() || c.wasSkippedMidway():
 		c.finish(ctx, errTestFailed)

@@ -31,6 +31,8 @@ type Response struct {
 	Result    report.Result     `json:"result,omitempty"` // only in the last line
 	// Notes describe what the request has changed for the application, for the log of a failed test.
 	Notes []string `json:"notes,omitempty"`
+	// Warnings are those of the report. They are only in the last line, and only if Error does not have the report.
+	Warnings []string `json:"warnings,omitempty"`
 	// Unverified is the reason why a run has passed without a verification of its data.
 	Unverified string `json:"unverified,omitempty"`
 }

@@ -15,7 +15,7 @@ import (
 func TestFieldsAreFrozenAndDocumented(t *testing.T) {
 	frozen := []string{
 		"protocol int", "version string", "members []string", "endpoints map[string]string", "ca string", "cert string", "key string",
-		"user string", "password string", "error string", "result report.Result", "notes []string", "unverified string",
+		"user string", "password string", "error string", "result report.Result", "notes []string", "warnings []string", "unverified string",
 	}
 	page, err := os.ReadFile("../../docs/protocol.md")
 	if err != nil {

@@ -23,3 +23,6 @@ func (d *destination) UnmarshalJSON(document []byte) error {
 		SpecWarnings *[]string `json:"specWarnings"`
 	}{d.report, &d.report.specWarnings})
 }
+
+// Warnings returns all warnings of a report, for a caller that does not show the report itself.
+func Warnings(r Report) []string { return r.warnings() }

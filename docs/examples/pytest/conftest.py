@@ -45,6 +45,8 @@ class Cluster:
         self.ready = self.result is None
         if "notes" in reply:  # pytest shows the output if the test fails
             print(f'etcd-drill step "{step}":', *reply["notes"], sep="\n  ")
+        for warning in reply.get("warnings", []):
+            print("etcd-drill: warning:", warning)
         if "unverified" in reply:
             print("etcd-drill:", reply["unverified"])
         if "error" in reply:
