@@ -55,15 +55,23 @@ func (r Report) fencingText() string {
 	return "old member fenced off"
 }
 
-// hashText describes the hash check of one of the run's restores.
+// hashText describes the hash check of one of the run's restores. etcd-drill verifies every snapshot's hash itself, but only a trial shows
+// that the build does, and a backup from the user's code gets none.
 func (r Report) hashText(p Plan) string {
 	switch {
 	case !p.HashChecked:
 		return "hash check skipped"
 	case r.doubtsHashCheck():
 		return "hash check not confirmed"
+	case p.SavedBy == "" && slices.ContainsFunc(r.Verdict.Checks, isEnforcedHash):
+		return "snapshot hash checked"
 	}
-	return "snapshot hash checked"
+	return "snapshot hash valid"
+}
+
+// isEnforcedHash reports whether the result shows that a restore has refused a wrong hash.
+func isEnforcedHash(c verify.Result) bool {
+	return c.Check == verify.CheckHashCheck && c.State == verify.Passed
 }
 
 // doubtsHashCheck reports whether the run was to see a restore refuse a wrong hash, and has not.

@@ -23,8 +23,13 @@ func TestClusterIDLineClaimsOnlyWhatWasObserved(t *testing.T) {
 		want   string
 	}{
 		"snapshot": {func(*report.Report) {}, newID + "old member fenced off; snapshot hash checked"},
-		"db copy":  {func(r *report.Report) { r.Plan.HashChecked = false }, newID + "old member fenced off; hash check skipped"},
-		"runbook":  {func(r *report.Report) { r.Runbook = &verify.ExternalRecovery{} }, newID + "old member fenced off"},
+		"no trial": {func(r *report.Report) { r.Verdict.Checks = nil }, newID + "old member fenced off; snapshot hash valid"},
+		"waived": {
+			func(r *report.Report) { r.Verdict.Checks[0].State = verify.Waived }, newID + "old member fenced off; snapshot hash valid",
+		},
+		"own backup": {func(r *report.Report) { r.Plan.SavedBy = "save.sh" }, newID + "old member fenced off; snapshot hash valid"},
+		"db copy":    {func(r *report.Report) { r.Plan.HashChecked = false }, newID + "old member fenced off; hash check skipped"},
+		"runbook":    {func(r *report.Report) { r.Runbook = &verify.ExternalRecovery{} }, newID + "old member fenced off"},
 		"one member": {
 			func(r *report.Report) { r.Fence.SizeOne = true }, newID + "old member would still serve clients if it ran; snapshot hash checked",
 		},
@@ -49,6 +54,7 @@ func TestClusterIDLineClaimsOnlyWhatWasObserved(t *testing.T) {
 		r := intactDrill()
 		r.Identity.OldCluster = 1
 		r.Identity.NewCluster = 2
+		r.Verdict.Checks = []verify.Result{{Check: verify.CheckHashCheck, State: verify.Passed}}
 		test.change(&r)
 		text := render(t, func(w io.Writer) error { return report.WriteText(w, r, report.Style{}) })
 		got := ""
