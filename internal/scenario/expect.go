@@ -16,6 +16,10 @@ const (
 	ExpectNoQuorum Expectation = "no-quorum"
 )
 
+// ExpectRaftSnapshot confirms the effect of the fill-log requests so far. If they had none, the scenario has not tested what it was written
+// for, and has no verdict.
+const ExpectRaftSnapshot Expectation = "raft-snapshot"
+
 // These expectations are the user's requirements. One that is missed fails the scenario as a missed target does.
 const (
 	ExpectWrites     Expectation = "writes"
@@ -24,8 +28,16 @@ const (
 	ExpectLeader     Expectation = "leader" // one of the step's target
 )
 
+// IsRequirement reports whether the expectation is one of the user's requirements.
+func (e Expectation) IsRequirement() bool {
+	return slices.Contains([]Expectation{ExpectWrites, ExpectNoWrites, ExpectSameLeader, ExpectLeader}, e)
+}
+
 func expectationField() field {
-	words := []string{string(ExpectQuorum), string(ExpectNoQuorum), string(ExpectWrites), string(ExpectNoWrites), string(ExpectSameLeader)}
+	words := []string{
+		string(ExpectQuorum), string(ExpectNoQuorum), string(ExpectWrites), string(ExpectNoWrites), string(ExpectSameLeader),
+		string(ExpectRaftSnapshot),
+	}
 	return field{
 		parse: func(p stepParser, step *Step, node *yaml.Node) error {
 			if node.Kind == yaml.MappingNode {

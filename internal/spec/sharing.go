@@ -19,9 +19,7 @@ import (
 // NeedsQuietMachine reports whether the result of a scenario depends on time, so that other clusters on the machine could change it.
 func NeedsQuietMachine(s Spec, goals report.Goals) bool {
 	parsed, _ := ParseScenario(s) // Check reports the error
-	isTimed := func(step scenario.Step) bool {
-		return step.Expects != "" && step.Expects != scenario.ExpectQuorum && step.Expects != scenario.ExpectNoQuorum
-	}
+	isTimed := func(step scenario.Step) bool { return step.Expects.IsRequirement() }
 	limitsWriteRate := goals.MaxLost != nil && *goals.MaxLost > 0
 	hasTimeTarget := goals.RTO != nil || goals.RPO != nil || limitsWriteRate
 	return hasTimeTarget || slices.ContainsFunc(parsed.Steps, isTimed)

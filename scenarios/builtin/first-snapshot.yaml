@@ -27,3 +27,4 @@ steps:
   - request: fill-log
   - heal: all
   - move-leader: m1
+  - expect: raft-snapshot

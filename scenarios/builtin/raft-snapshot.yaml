@@ -33,7 +33,8 @@ steps:
   - heal: all
   - compare
 
-  # The follower is shut down
+  # The follower is shut down. m3 has just sent a snapshot, so it would keep its log for 30 seconds.
+  - move-leader: m1
   - compare: later
   - kill: m2
   - request: lease-detach
@@ -43,3 +44,4 @@ steps:
   - compare
   - backup: {name: received, from: m2}
   - restore: received
+  - expect: raft-snapshot
