@@ -79,7 +79,8 @@ func (m *Member) rememberExit(ctx context.Context) {
 const startNotice = "starting an etcd server"
 
 // exitLog returns the last n log lines of a process that has exited. They are preceded by a cause that only earlier lines show:
-// exitcause.SignalNotice, because exit code 0 does not show whether a signal caused the exit, or the result of exitcause.StaleSnapshot.
+// exitcause.SignalNotice, because exit code 0 does not show whether a signal caused the exit, or the result of exitcause.StaleSnapshot or
+// exitcause.StartError.
 func (m *Member) exitLog(ctx context.Context, exit Exit, n int) string {
 	last := m.LastLines(ctx, n)
 	log, err := m.readLog(ctx) // includes the output of earlier starts
@@ -91,6 +92,9 @@ func (m *Member) exitLog(ctx context.Context, exit Exit, n int) string {
 	}
 	if cause := exitcause.StaleSnapshot(log); cause != "" {
 		return "(" + cause + ")\n" + last
+	}
+	if first := exitcause.StartError(log); !strings.Contains(last, first) {
+		return first + "\n...\n" + last
 	}
 	return last
 }

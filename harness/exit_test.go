@@ -177,3 +177,12 @@ func TestUnexpectedExitIsNeverForgotten(t *testing.T) {
 		}
 	}
 }
+
+func TestExitQuotesTheFirstErrorOfAFailedStart(t *testing.T) {
+	log := `{"level":"error","msg":"bootstrap failed","error":"incompatible"}` + "\n" +
+		strings.Repeat(`{"level":"warn","msg":"no WAL"}`+"\n", endingLogLines)
+	m := &Member{node: exitedNode{code: 1, log: log}}
+	if ending, _ := m.Ended(t.Context()); !strings.HasPrefix(ending.Log, "error: bootstrap failed: incompatible\n") {
+		t.Errorf("got the log %q", ending.Log)
+	}
+}

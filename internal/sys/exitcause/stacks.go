@@ -27,7 +27,15 @@ func Stacks(lines []string) (stacks []Stack) {
 		if message == "" {
 			continue
 		}
-		s := loggedStack(line)
+		// With ETCD_VERIFY, etcd also verifies the files that a failed start has left incomplete (server/embed/etcd.go, Close).
+		if strings.HasPrefix(message, "fatal: Verification failed") {
+			if at, cause := startError(lines[:i]); cause != "" && !strings.HasPrefix(cause, "error: verification of persisted state") {
+				i = at
+				line = lines[at]
+				message = cause
+			}
+		}
+		s := loggedStack(line, message)
 		if !strings.HasPrefix(line, "{") {
 			s = printedStack(lines[i:])
 		}
@@ -57,7 +65,7 @@ func printedStack(lines []string) (s Stack) {
 }
 
 // loggedStack reads the trace that etcd's logger adds to a JSON entry. Its calls have no arguments.
-func loggedStack(line string) (s Stack) {
+func loggedStack(line, message string) (s Stack) {
 	var entry struct{ Stacktrace string }
 	if json.Unmarshal([]byte(line), &entry) != nil {
 		return s
@@ -67,6 +75,6 @@ func loggedStack(line string) (s Stack) {
 			s.Frames = append(s.Frames, call)
 		}
 	}
-	s.Text = fatalMessage(line) + "\n" + entry.Stacktrace
+	s.Text = message + "\n" + entry.Stacktrace
 	return s
 }

@@ -1,0 +1,34 @@
+package exitcause
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+)
+
+// StartError returns the first error that etcd has logged in its last start, reduced to its level, message and error. It returns "" if
+// there is none, or if etcd has become ready. etcd shuts down after such an error, so the end of the log can show only consequences.
+func StartError(log string) string {
+	_, message := startError(strings.Split(log, "\n"))
+	return message
+}
+
+// startError implements StartError, and also returns the index of the line.
+func startError(lines []string) (index int, message string) {
+	for i, line := range slices.Backward(lines) {
+		var entry struct{ Level, Msg, Error string }
+		if json.Unmarshal([]byte(line), &entry) != nil {
+			continue
+		}
+		switch {
+		case entry.Msg == "starting an etcd server": // server/embed/etcd.go, print
+			return index, message
+		case entry.Msg == "ready to serve client requests":
+			return 0, ""
+		case entry.Level == "error":
+			index = i
+			message = strings.TrimSuffix("error: "+entry.Msg+": "+entry.Error, ": ")
+		}
+	}
+	return index, message
+}
