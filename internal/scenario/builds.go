@@ -157,6 +157,25 @@ func (s *State) ownQuota(name string) (quota int64) {
 	return quota
 }
 
+// inheritQuota gives a new member the quota that the members in before have, if steps have raised it for all of them. Their data may not
+// fit into the original one.
+func (s *State) inheritQuota(before *State, name string) {
+	if before.member(name) != nil || s.ownQuota(name) != 0 || s.rollout.quotaBytes == 0 {
+		return
+	}
+	smallest := int64(math.MaxInt64)
+	for _, m := range before.members {
+		smallest = min(smallest, before.ownQuota(m.name))
+	}
+	if smallest <= s.rollout.quotaBytes {
+		return
+	}
+	if smallest == math.MaxInt64 {
+		smallest = 0 // etcd's default
+	}
+	s.setFlags(name, append(slices.Clone(s.FlagsOf(name)), fmt.Sprintf("quota-backend-bytes=%d", smallest)))
+}
+
 // RaiseOwnQuotas raises the quotas that steps have set to at least the given number of bytes.
 func (s *State) RaiseOwnQuotas(bytes int64) {
 	for name, flags := range s.rollout.flags {

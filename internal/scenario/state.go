@@ -268,9 +268,13 @@ func (s *State) addBackup(step Step) {
 
 // replaceCluster applies a restore or a forced cluster.
 func (s *State) replaceCluster(step Step) {
-	defer s.recoverBuilds(s.Clone(), step)
+	before := s.Clone()
+	defer s.recoverBuilds(before, step)
 	if step.Restores() {
 		s.startHistory(step.Target)
+		for _, name := range step.Target {
+			s.inheritQuota(before, name)
+		}
 	} else { // the survivor of a forced cluster comes first
 		s.startHistory(slices.Concat(step.Target, slices.DeleteFunc(s.Members(), func(name string) bool { return name == step.Target[0] })))
 	}
@@ -343,6 +347,7 @@ func (s *State) changeMembership(step Step) {
 		if step.Succession != nil {
 			build = s.succeed(step.Succession)
 		}
+		s.inheritQuota(s, name)
 		s.members = append(s.members, member{name: name, full: s.IsFull(), build: build})
 		s.rollout.noteName(name)
 		s.rollout.downgrading = false // the engine cancels it, because etcd would not let the member join
