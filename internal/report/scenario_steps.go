@@ -102,7 +102,8 @@ func (r *ScenarioRecovery) misses(target Target) bool {
 	case target.Name == TargetRPO && target.Wanted > 0:
 		return int64(r.Loss.Window) > target.Wanted
 	}
-	return r.Loss.Writes > target.Wanted // an RPO of 0 also allows no lost write
+	limitsWrites := target.Name == TargetMaxLost || target.Name == TargetRPO // an RPO of 0 also allows no lost write
+	return limitsWrites && r.Loss.Writes > target.Wanted
 }
 
 // recoveryNotes describes the time, the loss and the cluster ID of a step's recovery, if it has one.
