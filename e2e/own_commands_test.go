@@ -43,6 +43,17 @@ etcdutl snapshot status "$DRILL_DATA_DIR.db" -w json >`+status)
 		u.call("report", run.drills()[0]).expectExit(ctx, 0)
 	})
 
+	It("keeps the copies of a cluster's WALs until the last restore that needs them", func(ctx SpecContext) {
+		u := processUser()
+		counts := tempPath("counts")
+		save := script(u, "save.sh", example("save.sh")+`
+find "$DRILL_STORE/../.." -name wals | wc -l | tr -d ' ' >>`+counts)
+		run := u.runSteps("backup: a; restore: a; backup: b; restore: a; backup: c",
+			"--backup-command", save, "--restore-command", example("restore-member.sh"), "--members", "1")
+		run.expectExit(ctx, 0)
+		Expect(os.ReadFile(counts)).To(BeEquivalentTo("0\n1\n0\n"))
+	})
+
 	It("quotes a command's error without the password", func(ctx SpecContext) {
 		u := processUser()
 		restore := script(u, "restore.sh", `sleep 3600 & echo "cannot log in with $DRILL_PASSWORD"; exit 3`)
