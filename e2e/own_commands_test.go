@@ -4,6 +4,11 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"time"
+
+	"github.com/onsi/gomega/gbytes"
+	"github.com/onsi/gomega/gexec"
+	"github.com/onsi/gomega/types"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
@@ -17,11 +22,79 @@ var _ = Describe("rehearse with the user's backup and restore commands", func() 
 		return path
 	}
 
-	It("passes the manual's scripts with the built-in files", Label("full"), func(ctx SpecContext) {
-		run := newUser().run("rehearse", "--backup-command", example("save.sh"), "--restore-command", example("restore-member.sh"))
+	withDeltaTool := func(u user) user {
+		tool := must(gexec.Build("github.com/etcd-drill/etcd-drill/docs/examples/recovery/deltatool"))
+		u.env = append(u.env, "PATH="+filepath.Dir(tool)+string(os.PathListSeparator)+os.Getenv("PATH"))
+		return u
+	}
+	commands := func(save, restore string) []string {
+		return []string{"--backup-command", example(save), "--restore-command", example(restore)}
+	}
+	builtin := func(ctx SpecContext, u user, file string, args []string) *invocation {
+		run := u.run("rehearse", append([]string{"--scenario", "builtin/recovery/" + file, "--members", "1"}, args...)...)
 		run.expectExit(ctx, 0)
-		Expect(filepath.Glob(filepath.Join(run.out, "*", "report.json"))).To(HaveLen(5))
 		run.expectNothingLeft(ctx)
+		return run
+	}
+	warning := func(text string) types.GomegaMatcher {
+		return ContainElement(HaveField("Text", ContainSubstring(text)))
+	}
+
+	DescribeTable("passes the manual's scripts with the built-in files", Label("full"),
+		func(ctx SpecContext, turn int, save, restore string) {
+			takeTurns(turn, 3)
+			run := withDeltaTool(newUser()).run("rehearse", commands(save, restore)...)
+			run.expectExit(ctx, 0)
+			Expect(filepath.Glob(filepath.Join(run.out, "*", "report.json"))).To(HaveLen(7))
+			run.expectNothingLeft(ctx)
+		},
+		Entry("for a snapshot", 0, "save.sh", "restore-member.sh"),
+		Entry("with a bump", 1, "save.sh", "restore-with-bump.sh"),
+		Entry("for deltas", 2, "save-deltas.sh", "restore-deltas.sh"),
+	)
+
+	It("waits for deltas, and says how far they reach", func(ctx SpecContext) {
+		run := builtin(ctx, withDeltaTool(processUser()), "deltas.yaml", commands("save-deltas.sh", "restore-deltas.sh"))
+		recovered := run.report().Scenario.Recoveries()[0]
+		Expect(recovered.DeltaRevisions).To(And(BeNumerically(">", 50), Equal(recovered.LaterRevisions)))
+		Expect(run.Out).To(gbytes.Say(`revisions after the backup: \d+ of \d+ restored from deltas`))
+		Expect(run.report().Verdict.Hazards).To(And(warning("lost changes to users and roles"), Not(warning("no delta"))))
+	})
+
+	DescribeTable("says why no delta was tested",
+		func(ctx SpecContext, background, steps, reason string, least, most time.Duration) {
+			u := processUser()
+			save := script(u, "save.sh", example("save.sh")+"\n"+background)
+			run := u.runSteps("backup: a; request: key-put; "+steps+"; restore: a",
+				"--backup-command", save, "--restore-command", example("restore-member.sh"), "--members", "1")
+			run.expectExit(ctx, 0)
+			Expect(run.report().Verdict.Hazards).To(warning("no delta was tested: " + reason))
+			Expect(run.report().Scenario.Steps[2].Duration).To(And(BeNumerically(">=", least), BeNumerically("<", most)))
+		},
+		Entry("without a process", "", "wait: deltas", "save.sh has no process running", time.Duration(0), 30*time.Second),
+		Entry("without the step", "sleep 3600 &", "wait: 1ms", "save.sh left a process running, but no step", time.Duration(0), time.Minute),
+		Entry("if the restore ignores them", `(sleep 5; touch "$DRILL_STORE/delta"; sleep 3600) &`, "wait: deltas",
+			"the backup's directory changed", 2*time.Second, 30*time.Second),
+		Entry("if none is saved", Label("full"), "sleep 3600 &", "wait: deltas",
+			"save.sh left a process running, but the backup's directory did not change", 30*time.Second, time.Minute),
+	)
+
+	It("restores the same backup again, although its process has recorded the next cluster", func(ctx SpecContext) {
+		u := processUser()
+		save := script(u, "save.sh", example("save.sh")+`
+while sleep 0.1; do date >>"$DRILL_STORE/deltas"; done &`)
+		restore := script(u, "restore.sh", example("restore-member.sh")+`
+[ ! -f restored ] || { size=$(wc -c <"$DRILL_STORE/deltas"); sleep 1; [ "$size" = "$(wc -c <"$DRILL_STORE/deltas")" ]; }
+touch restored`)
+		run := builtin(ctx, u, "same-backup-twice.yaml", []string{"--backup-command", save, "--restore-command", restore})
+		Expect(run.report().Verdict.Hazards).To(warning("the revision went back"))
+	})
+
+	It("never rewinds the revision with the manual's bump", func(ctx SpecContext) {
+		run := processUser().runSteps("backup: a; restore: {name: a, bump: 1}; writes: 50; backup: b; restore: {name: b, bump: 1}; "+
+			"restore: {name: a, bump: 1}", append(commands("save.sh", "restore-with-bump.sh"), "--members", "1")...)
+		run.expectExit(ctx, 0)
+		Expect(run.report().Verdict.Hazards).To(BeEmpty())
 	})
 
 	It("reports the restore point that etcdutl sees, and stops a background process", func(ctx SpecContext) {

@@ -68,6 +68,10 @@ type ScenarioRecovery struct {
 	// Loss is nil unless the recovered data was compared with the ledger.
 	Loss         *verify.Loss `json:"loss,omitempty"`
 	RestorePoint int64        `json:"restorePoint,omitempty"`
+	// DeltaRevisions counts the revisions after the backup that the user's code has restored. The old cluster had LaterRevisions of them,
+	// which is 0 if that is unknown or none was restored.
+	DeltaRevisions int64 `json:"deltaRevisions,omitempty"`
+	LaterRevisions int64 `json:"laterRevisions,omitempty"`
 }
 
 // Recoveries returns the recoveries of all steps, in order.

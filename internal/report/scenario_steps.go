@@ -143,7 +143,18 @@ func (r Report) recoveryNotes(step ScenarioStep) []string {
 	} else if recovered.Plan != nil {
 		ids += "; " + r.hashText(*plan)
 	}
-	return []string{text, ids}
+	return append([]string{text, ids}, recovered.deltaLines()...)
+}
+
+// deltaLines says how far the user's deltas have reached, if any were restored.
+func (r ScenarioRecovery) deltaLines() []string {
+	switch {
+	case r.DeltaRevisions == 0:
+		return nil
+	case r.LaterRevisions == 0:
+		return []string{fmt.Sprintf("revisions after the backup: %d restored from deltas", r.DeltaRevisions)}
+	}
+	return []string{fmt.Sprintf("revisions after the backup: %d of %d restored from deltas", r.DeltaRevisions, r.LaterRevisions)}
 }
 
 // hasFenced reports whether every member passed the fencing check at the end of the history with the given number.

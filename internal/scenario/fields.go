@@ -311,20 +311,28 @@ func writesField() field {
 	}
 }
 
+// waitForDeltas is the value of a wait step that waits for the user's backup command.
+const waitForDeltas = "deltas"
+
 func waitField() field {
 	return field{
 		parse: func(_ stepParser, step *Step, node *yaml.Node) error {
 			text, err := scalar(node, string(Wait))
-			if err != nil {
+			if err != nil || text == waitForDeltas {
 				return err
 			}
 			if step.Wait, err = time.ParseDuration(text); err != nil || step.Wait <= 0 || step.Wait > maxWait {
-				return errorAt(node, "invalid wait %q: must be a duration with a unit, such as 10s, and at most 1h", text)
+				return errorAt(node, "invalid wait %q: must be a duration with a unit, such as 10s, and at most 1h, or %s", text, waitForDeltas)
 			}
 			return nil
 		},
-		format:  func(step Step) string { return step.Wait.String() },
-		accepts: values{pattern: durationPattern},
+		format: func(step Step) string {
+			if step.Wait == 0 {
+				return waitForDeltas
+			}
+			return step.Wait.String()
+		},
+		accepts: values{pattern: durationPattern, words: []string{waitForDeltas}},
 	}
 }
 

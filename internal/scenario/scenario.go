@@ -62,7 +62,7 @@ type Step struct {
 	Method  recovery.Route // of a Recover step
 	Bump    uint64         // the revision bump of a restore
 	Writes  int64          // the number to wait for; 0 pauses the writers
-	Wait    time.Duration
+	Wait    time.Duration  // 0 waits for deltas
 	Expects Expectation
 	When    string // of a Compare step: compareLater, or "" to compare now
 	Call    string // the argument with which an App step calls the application's script

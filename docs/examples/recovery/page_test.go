@@ -3,6 +3,7 @@ package recovery_test
 import (
 	"bytes"
 	"os"
+	"path/filepath"
 	"testing"
 )
 
@@ -11,7 +12,12 @@ func TestThePageShowsTheseFiles(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name, start := range map[string]string{"save.sh": "#!", "restore-member.sh": "#!", "recovery_test.go": "etcd := "} {
+	starts := map[string]string{"recovery_test.go": "etcd := "}
+	scripts, _ := filepath.Glob("*.sh") // the pattern is valid
+	for _, name := range scripts {
+		starts[name] = "#!"
+	}
+	for name, start := range starts {
 		text, err := os.ReadFile(name)
 		if _, shown, found := bytes.Cut(text, []byte(start)); !found || !bytes.Contains(page, shown) {
 			t.Errorf("the page does not show %s as it is (%v)", name, err)

@@ -31,6 +31,7 @@ func (e *engine) newComparison(ctx context.Context, names []string, restored []r
 	d := h.Drill
 	c := &comparison{own: h.Recovery.Own, backup: h.backup}
 	c.reader = ownrecovery.Reader{Worker: d.Opts().Worker, DigestKey: d.DigestKey(), Dir: filepath.Join(h.stagingDir(), ".compared")}
+	c.own.WhyNoDeltas = h.backup.whyNoDeltas
 	c.reader.Worker.Scratch = c.reader.Dir
 	if err := os.MkdirAll(c.reader.Dir, 0o700); err != nil {
 		return nil, err

@@ -12,18 +12,20 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/exitcause"
 )
 
+const storeVariable = "DRILL_STORE="
+
 func (r BackupRequest) variables() []string {
 	return append(userscript.BypassProxy(r.Member.Endpoints...),
 		"DRILL_NAME="+r.Name,
 		"DRILL_ENDPOINTS="+strings.Join(r.Member.Endpoints, ","),
-		"DRILL_STORE="+r.Dir,
+		storeVariable+r.Dir,
 	)
 }
 
 func (r RestoreRequest) variables() []string {
 	backup := "DRILL_BACKUP="
 	if info, err := os.Stat(r.Backup); err == nil && info.IsDir() {
-		backup = "DRILL_STORE="
+		backup = storeVariable
 	}
 	return []string{
 		backup + r.Backup,

@@ -1,4 +1,4 @@
-// Package deltas is a correct incremental backup tool, for the tests of the user's recovery code. It records the revisions that follow a
+// Package deltas is the core of a correct incremental backup tool. It records the revisions that follow a
 // snapshot, and repeats them on a member that was restored from that snapshot. Like any tool that is based on a watch, it sees neither
 // users nor leases without keys.
 package deltas

@@ -1,0 +1,69 @@
+package engine
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"time"
+
+	"github.com/etcd-drill/etcd-drill/internal/act/ownrecovery"
+)
+
+// This file gives a backup command's background process the time to save deltas. The comparison with the old cluster decides whether any
+// were restored.
+
+// noteProcess records whether the user's code has left a process running for the backup.
+func (b *namedBackup) noteProcess(ctx context.Context) {
+	if b.hasProcess = ownrecovery.HasProcess(ctx, b.source.Path); b.hasProcess {
+		b.whyNoDeltas = b.code + ` left a process running, but no step waited for it. builtin/recovery/deltas.yaml does that with "wait: deltas"`
+	}
+}
+
+// awaitDeltas runs "wait: deltas" for the current cluster's last backup.
+func (e *engine) awaitDeltas(ctx context.Context) (err error) {
+	startedAt := time.Now()
+	defer func() { e.excludeFromRecovery(time.Since(startedAt)) }()
+	lastWrite := startedAt
+	if h := e.history; h.resumeWriters != nil {
+		lastWrite = h.lastWrite
+	}
+	for name, backup := range e.backups {
+		if e.old != nil && backup.cluster == e.old && backup.number == e.old.backups {
+			backup.whyNoDeltas, err = backup.awaitDeltas(ctx, lastWrite)
+			e.backups[name] = backup
+			return err
+		}
+	}
+	return e.warn(e.position + ": the cluster has no backup, so there are no deltas to wait for")
+}
+
+// awaitDeltas waits for the deltas up to the given time, and returns the likely reason if a restore then has none.
+func (b namedBackup) awaitDeltas(ctx context.Context, lastWrite time.Time) (whyNone string, _ error) {
+	if b.code == "" {
+		return "the backup is not from your code", nil
+	}
+	if !ownrecovery.HasProcess(ctx, b.source.Path) {
+		return b.code + " has no process running", nil
+	}
+	changed, err := ownrecovery.AwaitDeltas(ctx, b.source.Path, lastWrite)
+	if !changed {
+		return fmt.Sprintf("%s left a process running, but the backup's directory did not change within %s after the last write. "+
+			"Save deltas sooner, or add a longer wait step", b.code, ownrecovery.DeltaTimeout), err
+	}
+	return "the backup's directory changed after the last write, but the restore did not apply that", err
+}
+
+// freezeBackups replaces each of a stopped cluster's backups that has a process with a copy. The next cluster has the same addresses, so
+// that process could add its writes, and a second restore would no longer get the same backup.
+func (e *engine) freezeBackups(old *oldCluster) {
+	for name, backup := range e.backups {
+		if backup.cluster != old || !backup.hasProcess {
+			continue
+		}
+		frozen := backup.source.Path + "-copy"
+		if os.CopyFS(frozen, os.DirFS(backup.source.Path)) == nil { // a directory with a socket stays in use
+			backup.frozen = frozen
+			e.backups[name] = backup
+		}
+	}
+}

@@ -1,0 +1,54 @@
+package ownrecovery
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/etcd-drill/etcd-drill/harness/process"
+	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+)
+
+// This file follows a process that a backup command has left running, which may save deltas in the backup's directory.
+
+const (
+	// DeltaTimeout limits AwaitDeltas. It exceeds the 20 seconds after which common tools save a delta.
+	DeltaTimeout = 30 * time.Second
+	// settleTime is how long a directory must be unchanged to count as complete.
+	settleTime = 2 * time.Second
+	// clockTick is how far a file's modification time can be behind the clock.
+	clockTick = 10 * time.Millisecond
+)
+
+// HasProcess reports whether a command that was given the backup's directory has left a process running.
+func HasProcess(ctx context.Context, dir string) bool {
+	running, _ := process.Started(ctx, storeVariable+dir) // the comparison with the old cluster shows any deltas regardless
+	return len(running) > 0
+}
+
+// AwaitDeltas waits until the backup's directory has changed after the given time and has settled, or until its processes have exited.
+// It reports whether the directory has changed.
+func AwaitDeltas(ctx context.Context, dir string, since time.Time) (changed bool, _ error) {
+	for end := time.Now().Add(DeltaTimeout); ; {
+		last := lastChange(dir)
+		changed = last.After(since.Add(-clockTick))
+		if changed && time.Since(last) > settleTime || time.Now().After(end) || !HasProcess(ctx, dir) {
+			return changed, context.Cause(ctx)
+		}
+		if err := await.Pause(ctx, settleTime/4); err != nil {
+			return changed, err
+		}
+	}
+}
+
+// lastChange returns the latest modification time of a directory's files.
+func lastChange(dir string) (last time.Time) {
+	_ = walkFiles(dir, func(name string) error { // the process may be renaming them
+		if info, err := os.Stat(filepath.Join(dir, name)); err == nil && info.ModTime().After(last) {
+			last = info.ModTime()
+		}
+		return nil
+	})
+	return last
+}
