@@ -25,7 +25,7 @@ func otherFields() map[string]string {
 		"BackupTools": "Unavailable Revision Member MemberRevision",
 		"HashCheck":   "Command Unavailable",
 		"OwnCode": "Backup Restore To Keys Leases Took Expired Renumbered BumpedTo LostAuth LostAuthWithin DroppedAlarms Uncompared " +
-			"LaterAuth UnaskedBump ReusedID Last WhyNoDeltas",
+			"LaterAuth UnaskedBump ReusedID Last WhyNoDeltas PeerURLs",
 		"Trial":          "Promise Version Problem Unavailable",
 		"KeptKeys":       "Member Revision ReadAt Same Uncompared Missing Changed Unexpected",
 		"SnapshotStatus": "Command Failure Entries",

@@ -84,12 +84,6 @@ func examine(ctx context.Context, worker offline.Worker, code string, request Re
 	if invalid, ok := errors.AsType[*recovery.SourceError](err); ok && !errors.Is(err, recovery.ErrUnreadable) {
 		return dir, partial(fmt.Sprintf("%s is not a valid database (%v)", databasePath, invalid.Fault))
 	}
-	for _, listed := range dir.Database.Members {
-		if listed.ID == dir.Member && !slices.Equal(listed.PeerURLs, []string{request.PeerURL}) {
-			text := fmt.Sprintf("%s gave %s the peer URL %s instead of %s", code, request.Name, strings.Join(listed.PeerURLs, ","), request.PeerURL)
-			return dir, verify.OwnCodeFailure(verify.WrongID, text, "Restore each member with the name and the peer URL that it is given.")
-		}
-	}
 	return dir, err
 }
 
