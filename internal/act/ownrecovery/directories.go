@@ -67,6 +67,9 @@ func examine(ctx context.Context, worker offline.Worker, code string, request Re
 		return verify.OwnCodeFailure(verify.NotRestored, text,
 			"Fill the data directory, and the WAL directory if there is one, as `etcdutl snapshot restore` does. Report every error.")
 	}
+	if err := dir.checkModes(code); err != nil {
+		return dir, err
+	}
 	database := filepath.Join(request.DataDir, databasePath)
 	if _, err := os.Stat(database); errors.Is(err, fs.ErrNotExist) {
 		return dir, partial(databasePath + " is missing")
