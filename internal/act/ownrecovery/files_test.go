@@ -1,6 +1,10 @@
 package ownrecovery
 
 import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
 	"testing"
 
 	"github.com/etcd-drill/etcd-drill/recovery"
@@ -21,5 +25,24 @@ func TestWithoutBump(t *testing.T) {
 		if got, bump := WithoutBump(restored, before, after, 1000); got.RestorePoint != c.wantRevision || int64(bump) != c.wantBump {
 			t.Errorf("%s: got revision %d and the bump %d, want %d and %d", name, got.RestorePoint, bump, c.wantRevision, c.wantBump)
 		}
+	}
+}
+
+func TestWalkFilesFollowsLinkedDirectories(t *testing.T) {
+	dir := newRestored(t).DataDir
+	for i, name := range []string{"member/wal", "member", "."} {
+		moved := dir + strconv.Itoa(i)
+		check(t, os.Rename(filepath.Join(dir, name), moved))
+		check(t, os.Symlink(moved, filepath.Join(dir, name)))
+	}
+	check(t, os.Symlink(dir, filepath.Join(dir, "member/wal/loop")))
+	check(t, os.Symlink("missing", filepath.Join(dir, "dangling")))
+	var got []string
+	check(t, walkFiles(dir, func(name string) error {
+		got = append(got, name)
+		return nil
+	}))
+	if want := []string{"member/snap/1.snap", databasePath, "member/wal/0.wal"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
