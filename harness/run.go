@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/internal/sys/filelock"
+	"github.com/etcd-drill/etcd-drill/internal/sys/writable"
 )
 
 // Run represents one run of a drill: its ID, its work directory and a record of the external resources that it creates.
@@ -157,6 +158,7 @@ func (r *Run) Note(kind, name string) error {
 func (r *Run) Close(keepWork bool) error {
 	var err error
 	if keepWork {
+		writable.Grant(r.workDir) // so that whoever removes it later needs no chmod
 		err = os.Remove(r.marker.Name())
 	} else {
 		err = RemoveWork(r.workDir, r.id)

@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"testing"
@@ -43,7 +44,7 @@ func TestFailedWorkDirRemovalCanBeResumed(t *testing.T) {
 	if err := os.MkdirAll(disk, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	release := preventRemoval(t, disk)
+	release := preventRemoval(t, filepath.Dir(disk))
 	err = RemoveWork(work, run.ID())
 	release()
 	if err == nil {
@@ -54,5 +55,23 @@ func TestFailedWorkDirRemovalCanBeResumed(t *testing.T) {
 	}
 	if _, err := os.Stat(work); err == nil {
 		t.Error("the work directory still exists after Close")
+	}
+}
+
+func TestReadOnlyDirectoriesDoNotRemainInTheWorkDir(t *testing.T) {
+	for _, keep := range []bool{false, true} {
+		dir := t.TempDir()
+		work := filepath.Join(dir, "work")
+		run, err := NewRun(RunConfig{StateDir: filepath.Join(dir, "state"), WorkDir: work})
+		if err != nil {
+			t.Fatal(err)
+		}
+		store := filepath.Join(work, "store")
+		if err := errors.Join(os.MkdirAll(filepath.Join(store, "full"), 0o700), os.Chmod(store, 0o500), run.Close(keep)); err != nil {
+			t.Fatal(err)
+		}
+		if info, err := os.Stat(store); (err == nil) != keep || keep && info.Mode().Perm() != 0o700 {
+			t.Errorf("keep = %t: got %v, %v; want no directory unless it is kept, and then a writable one", keep, info, err)
+		}
 	}
 }

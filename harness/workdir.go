@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/internal/sys/filelock"
+	"github.com/etcd-drill/etcd-drill/internal/sys/writable"
 )
 
 // workMarker is the file that marks the work directory of an unfinished run. It contains the run ID and is locked by the run. A directory
@@ -90,7 +91,7 @@ func removeWorkDir(dir string) error {
 		if entry.Name() == workMarker {
 			continue
 		}
-		if err := os.RemoveAll(filepath.Join(dir, entry.Name())); err != nil {
+		if err := writable.RemoveAll(filepath.Join(dir, entry.Name())); err != nil {
 			return err
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+	"github.com/etcd-drill/etcd-drill/internal/sys/writable"
 )
 
 // DataName is the name of the data directory on every disk.
@@ -47,7 +48,7 @@ func (r *Root) NewDisk(name string) (*Disk, error) {
 }
 
 // Erase removes the root directory and all disks in it.
-func (r *Root) Erase() error { return os.RemoveAll(r.dir) }
+func (r *Root) Erase() error { return writable.RemoveAll(r.dir) }
 
 // Disk is the storage of one member. It provides the file operations of harness.Disk.
 type Disk struct {

@@ -13,6 +13,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/sys/filelock"
+	"github.com/etcd-drill/etcd-drill/internal/sys/writable"
 )
 
 // Pruned counts the run directories and bytes that Prune removed, or would remove.
@@ -28,7 +29,7 @@ func Prune(dir string, before time.Time, dryRun bool) (pruned Pruned, err error)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return pruned, fmt.Errorf("remove old runs: %w", err)
 	}
-	remove := os.RemoveAll
+	remove := writable.RemoveAll
 	if dryRun {
 		remove = func(string) error { return nil }
 	}

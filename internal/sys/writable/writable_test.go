@@ -1,0 +1,44 @@
+package writable
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"testing"
+)
+
+// newTree returns a read-only directory with an inaccessible subdirectory, and a read-only directory to which a link in it leads.
+func newTree(t *testing.T) (root, outside string) {
+	t.Helper()
+	root = filepath.Join(t.TempDir(), "root")
+	outside = t.TempDir()
+	err := errors.Join(
+		os.MkdirAll(filepath.Join(root, "a/b"), 0o700),
+		os.Symlink(outside, filepath.Join(root, "link")),
+		os.Chmod(filepath.Join(root, "a"), 0),
+		os.Chmod(root, 0o500),
+		os.Chmod(outside, 0o500),
+	)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return root, outside
+}
+
+func TestGrantStaysInsideTheTree(t *testing.T) {
+	root, outside := newTree(t)
+	Grant(root)
+	for path, want := range map[string]fs.FileMode{root: 0o700, filepath.Join(root, "a"): 0o700, outside: 0o500} {
+		if info, err := os.Stat(path); err != nil || info.Mode().Perm() != want {
+			t.Errorf("%s: got %v, %v; want the mode %o", path, info, err, want)
+		}
+	}
+}
+
+func TestRemoveAllRemovesReadOnlyDirectories(t *testing.T) {
+	root, _ := newTree(t)
+	if err := RemoveAll(root); err != nil {
+		t.Error(err)
+	}
+}
