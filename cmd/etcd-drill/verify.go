@@ -78,10 +78,12 @@ func newScript(command []string, opts *drill.Options, cluster drill.Recovered) (
 	if tools, err = os.MkdirTemp(parent, "etcd-drill-"); err != nil {
 		return script, "", err
 	}
-	if err := linked.Etcd().Install(tools); err != nil {
+	installErr := linked.Etcd().Install(tools)
+	portable, err := userscript.PortableTools(tools)
+	if err := errors.Join(installErr, err); err != nil {
 		return script, "", errors.Join(err, os.RemoveAll(tools))
 	}
-	path := "PATH=" + os.Getenv("PATH") + string(os.PathListSeparator) + tools
+	path := "PATH=" + os.Getenv("PATH") + string(os.PathListSeparator) + portable
 	secrets := []string{cluster.Login.Password}
 	for _, variable := range cluster.Environment {
 		if password, found := strings.CutPrefix(variable, "DRILL_PASSWORD="); found {

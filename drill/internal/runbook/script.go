@@ -71,6 +71,9 @@ func newScript(
 		return userscript.Script{}, userscript.ErrNotLocal
 	}
 	binaries, err := site.Programs(ctx, etcd)
+	if err == nil {
+		binaries, err = userscript.PortableTools(binaries)
+	}
 	if err != nil {
 		return userscript.Script{}, err
 	}
