@@ -71,8 +71,11 @@ func runScript(ctx context.Context, script userscript.Script) error {
 	log, _ := os.ReadFile(script.Log) // the exit code suffices
 	const quotedLines = 2
 	lines := userscript.LastLines(bytes.TrimPrefix(log, earlier), quotedLines)
+	for i, line := range lines {
+		lines[i] = fmt.Sprintf("%.300s", line) // a long line must not displace the last one
+	}
 	if last := strings.TrimSpace(strings.Join(lines, " | ")); last != "" {
-		return fmt.Errorf("%w; last output: %.400s", err, last)
+		return fmt.Errorf("%w; last output: %s", err, last)
 	}
 	return err
 }

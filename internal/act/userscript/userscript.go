@@ -42,8 +42,8 @@ const (
 	maxSteps     = 1000
 	maxStepRunes = 200
 	// endMark is written to a script's output pipe after the script has exited, to show when all of its output has been read. EOF cannot
-	// show this, because the script's background processes keep the pipe open.
-	endMark = "\x00\n"
+	// show this, because the script's background processes keep the pipe open. No script prints this by accident.
+	endMark = "\x00end of the script's output\x00\n"
 )
 
 // Run runs the script and returns its exit code once its output is in the log. Its children keep running until s.Site is closed. When
