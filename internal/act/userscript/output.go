@@ -4,6 +4,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode"
 
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
@@ -23,10 +24,25 @@ func CallsMovedCommand(output []byte) bool { return snapshotHelp.Match(output) }
 // nonFatalLogLine matches the log lines of etcd and etcdutl below the fatal level, which do not explain why the process exited.
 var nonFatalLogLine = regexp.MustCompile(`^(?:{"level":"|\d\S+\t)(?:debug|info|warn|error)["\t]`)
 
-// LastLines returns the last n lines of a script's output that can explain a failure. MovedToEtcdutl replaces etcdctl's help.
+// escapeSequence matches a terminal's control sequences, operating system commands and other escape sequences (ECMA-48).
+var escapeSequence = regexp.MustCompile(`\x1b(?:\[[0-?]*[ -/]*[@-~]|\][^\a\x1b\n]*(?:\a|\x1b\\)|[ -/]*[0-~])`)
+
+// PlainText returns output without colors and control characters. Each state of a progress bar becomes a line.
+func PlainText(output string) string {
+	output = strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(escapeSequence.ReplaceAllString(output, ""))
+	return strings.Map(func(r rune) rune {
+		if unicode.IsControl(r) && r != '\n' && r != '\t' {
+			return -1
+		}
+		return r
+	}, output)
+}
+
+// LastLines returns the last n lines of a script's output that can explain a failure, as plain text. MovedToEtcdutl replaces etcdctl's
+// help.
 func LastLines(output []byte, n int) []string {
-	text := snapshotHelp.ReplaceAllLiteralString(string(output), "["+MovedToEtcdutl+"]\n")
-	lines := slices.DeleteFunc(strings.Split(strings.TrimRight(text, "\n"), "\n"), nonFatalLogLine.MatchString)
+	text := snapshotHelp.ReplaceAllLiteralString(PlainText(string(output)), "["+MovedToEtcdutl+"]\n")
+	lines := slices.DeleteFunc(strings.Split(strings.TrimRight(text, " \t\n"), "\n"), nonFatalLogLine.MatchString)
 	start := max(len(lines)-n, 0)
 	// etcdctl prints its usage after an error, which can push the error out of the last lines.
 	for _, line := range slices.Backward(lines[:start]) {

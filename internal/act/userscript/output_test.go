@@ -36,3 +36,11 @@ func TestLastLinesKeepTheError(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestLastLinesArePlainText(t *testing.T) {
+	output := "\x1b[1;31mError: \x1b(B\x1b[mdenied\r\n10%\r20%\r\x1b[K\x1b]8;;file:///a\x1b\\see\x1b]8;;\a this\x00\n\x1b[0m \n"
+	want := []string{"Error: denied", "see this"}
+	if got := LastLines([]byte(output), 1); !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-	"unicode"
 
 	"github.com/etcd-drill/etcd-drill/internal/sys/exitcause"
 	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
@@ -90,20 +89,14 @@ func (t *tailWriter) Write(p []byte) (int, error) {
 
 // lastLines returns the end of the output as printable lines.
 func lastLines(output string) []string {
-	output = strings.TrimSpace(output)
+	output = strings.TrimSpace(PlainText(output))
 	if output == "" {
 		return nil
 	}
 	if len(output) > reportedBytes {
 		output = "..." + output[len(output)-reportedBytes:]
 	}
-	printable := strings.Map(func(r rune) rune {
-		if unicode.IsControl(r) && r != '\n' && r != '\t' {
-			return -1
-		}
-		return r
-	}, output)
-	lines := strings.Split(printable, "\n")
+	lines := strings.Split(output, "\n")
 	return lines[max(len(lines)-reportedLines, 0):]
 }
 
