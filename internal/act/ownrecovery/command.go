@@ -1,7 +1,6 @@
 package ownrecovery
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"os"
@@ -53,8 +52,7 @@ func Command[R Request](name string, prepare func(ctx context.Context, etcd stri
 
 // runScript returns an error with the script's last output unless it exits with code 0.
 func runScript(ctx context.Context, script userscript.Script) error {
-	earlier, _ := os.ReadFile(script.Log) // the first call creates the log
-	code, err := script.Run(ctx)
+	code, output, err := script.RunWithOutput(ctx)
 	switch {
 	case ctx.Err() != nil:
 		err = context.Cause(ctx)
@@ -65,12 +63,11 @@ func runScript(ctx context.Context, script userscript.Script) error {
 	default:
 		err = fmt.Errorf("exit code %d", code)
 	}
-	if limit := exitcause.LimitInLog(script.Log); limit != "" {
+	if limit := exitcause.Limit(string(output)); limit != "" {
 		return fmt.Errorf("%w, because it hit a resource limit on this machine: %s", ErrNotRun, limit)
 	}
-	log, _ := os.ReadFile(script.Log) // the exit code suffices
 	const quotedLines = 2
-	lines := userscript.LastLines(bytes.TrimPrefix(log, earlier), quotedLines)
+	lines := userscript.LastLines(output, quotedLines)
 	for i, line := range lines {
 		lines[i] = fmt.Sprintf("%.300s", line) // a long line must not displace the last one
 	}

@@ -39,3 +39,16 @@ func TestALongLineDoesNotDisplaceTheLastOne(t *testing.T) {
 		t.Errorf("got %v, want the last line", err)
 	}
 }
+
+func TestOnlyTheFailedCallCanShowALimit(t *testing.T) {
+	log := filepath.Join(t.TempDir(), "log")
+	for _, call := range []struct{ lines, want string }{
+		{lines: "echo too many open files, retrying", want: "PASSED"},
+		{lines: "echo no such bucket; exit 1", want: "FAILED"},
+		{lines: "echo too many open files; echo giving up; exit 1", want: "NO VERDICT"},
+	} {
+		if err := callShell(t, log, call.lines); outcome(err) != call.want {
+			t.Errorf("%s: got %s (%v), want %s", call.lines, outcome(err), err, call.want)
+		}
+	}
+}

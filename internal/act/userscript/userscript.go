@@ -33,6 +33,9 @@ type Script struct {
 	Secrets []string
 	// Step, if not nil, is called with the name of each step that the script announces, up to maxSteps times.
 	Step func(name string)
+
+	// tail, if not nil, also receives the output until the script has exited.
+	tail *tailWriter
 }
 
 const (
@@ -73,6 +76,14 @@ func (s Script) Run(ctx context.Context) (code int, err error) {
 	return 0, nil
 }
 
+// RunWithOutput is like Run, and also returns the end of this script's masked output. The log may have the output of earlier scripts too,
+// or nothing if the disk is full.
+func (s Script) RunWithOutput(ctx context.Context) (code int, output []byte, err error) {
+	s.tail = &tailWriter{limit: keptLogBytes}
+	code, err = s.Run(ctx)
+	return code, s.tail.data, err
+}
+
 // openOutput returns a pipe whose lines go to the log. The pipe is read until the last process closes it, because members that the script
 // started in the background also write to it, and would die without a reader. logDone is closed once endMark has been read.
 func (s Script) openOutput() (output *os.File, logDone <-chan struct{}, err error) {
@@ -105,7 +116,11 @@ func (s Script) copyLines(log *os.File, output *bufio.Reader, onEndMark func()) 
 			line = markTruncated(line, s.Secrets)
 		}
 		_ = appendBounded(log, line) // a full disk stops the drill elsewhere
+		if s.tail != nil {
+			_, _ = s.tail.Write([]byte(line)) // never fails
+		}
 		if hasEndMark {
+			s.tail = nil // its reader may continue
 			onEndMark()
 		}
 		if step, ok := strings.CutPrefix(strings.TrimSpace(line), stepMark); ok && s.Step != nil && steps < maxSteps {

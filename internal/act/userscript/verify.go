@@ -49,7 +49,7 @@ const (
 // environment, so the next run can find and kill them.
 func (c Check) Run(ctx context.Context) (CheckResult, error) {
 	mark := subprocess.NameVariable + "=" + subprocess.Name(c.RunID, "verify")
-	var output tailWriter
+	output := tailWriter{limit: bufferedBytes}
 	cmd := exec.CommandContext(ctx, c.Command[0], c.Command[1:]...) //nolint:gosec // running the user's command is the purpose
 	cmd.Env = append(slices.Clone(c.Env), mark)
 	cmd.Stdout = &output
@@ -78,12 +78,15 @@ func (c Check) Run(ctx context.Context) (CheckResult, error) {
 	}, nil
 }
 
-// tailWriter is an io.Writer that keeps the last bufferedBytes.
-type tailWriter struct{ data []byte }
+// tailWriter is an io.Writer that keeps the last limit bytes.
+type tailWriter struct {
+	limit int
+	data  []byte
+}
 
 func (t *tailWriter) Write(p []byte) (int, error) {
 	t.data = append(t.data, p...)
-	t.data = t.data[max(len(t.data)-bufferedBytes, 0):]
+	t.data = t.data[max(len(t.data)-t.limit, 0):]
 	return len(p), nil
 }
 
