@@ -63,7 +63,7 @@ func runScript(ctx context.Context, script userscript.Script) error {
 	default:
 		err = fmt.Errorf("exit code %d", code)
 	}
-	if limit := exitcause.Limit(string(output)); limit != "" {
+	if limit := exitcause.LimitOrFullDisk(string(output)); limit != "" {
 		return fmt.Errorf("%w, because it hit a resource limit on this machine: %s", ErrNotRun, limit)
 	}
 	const quotedLines = 2

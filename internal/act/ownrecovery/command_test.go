@@ -45,6 +45,7 @@ func TestOnlyTheFailedCallCanShowALimit(t *testing.T) {
 	for _, call := range []struct{ lines, want string }{
 		{lines: "echo too many open files, retrying", want: "PASSED"},
 		{lines: "echo no such bucket; exit 1", want: "FAILED"},
+		{lines: "echo No space left on device; seq 9; exit 1", want: "NO VERDICT"},
 		{lines: "echo too many open files; echo giving up; exit 1", want: "NO VERDICT"},
 	} {
 		if err := callShell(t, log, call.lines); outcome(err) != call.want {

@@ -28,13 +28,14 @@ type shortage struct {
 	rlimits []rlimit
 	// alwaysLimited is set if every process has a limit for the resource. The cause then mentions that limit.
 	alwaysLimited bool
+	isDiskSpace   bool
 }
 
 // shortages returns the known shortages. etcd's own quota ("mvcc: database space exceeded") is not one of them.
 func shortages() []shortage {
 	return []shortage{
-		{messages: []string{"no space left on device"}, cause: "the disk is full"},
-		{messages: []string{"disk quota exceeded"}, cause: "this user's disk quota was exceeded"},
+		{messages: []string{"no space left on device"}, cause: "the disk is full", isDiskSpace: true},
+		{messages: []string{"disk quota exceeded"}, cause: "this user's disk quota was exceeded", isDiskSpace: true},
 		{
 			messages:      []string{"too many open files", "file descriptor limit of etcd process is too low"},
 			cause:         "the open file limit is too low (raise ulimit -n)",
@@ -102,6 +103,17 @@ func Limit(output string) string {
 		return tooFewProcesses
 	}
 	return ""
+}
+
+// LimitOrFullDisk is like Limit, but also recognizes a full disk or quota. Use it for a process whose disk no fault can have filled.
+func LimitOrFullDisk(output string) string {
+	lower := strings.ToLower(output)
+	for _, s := range shortages() {
+		if s.isDiskSpace && s.matches(lower) {
+			return s.cause
+		}
+	}
+	return Limit(output)
 }
 
 // LimitInLog calls Limit for each line of a log file and returns the first result. It returns "" if no line shows a resource limit, or

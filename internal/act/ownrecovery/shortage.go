@@ -1,0 +1,26 @@
+package ownrecovery
+
+import (
+	"fmt"
+
+	"github.com/dustin/go-humanize"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/diskspace"
+	"github.com/etcd-drill/etcd-drill/internal/sys/exitcause"
+	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
+)
+
+// Shortage describes the resource of this machine for lack of which the user's code may have failed, or returns "". dir is the directory
+// that the code writes to, and output is its output or error.
+func Shortage(dir, output string) string {
+	_, free := diskspace.Free(dir)
+	return describeShortage(dir, free, output)
+}
+
+// describeShortage implements Shortage. Code need not say why it has failed, and may have freed some space by removing its partial files.
+func describeShortage(dir string, free uint64, output string) string {
+	if free < diskspace.Reserve {
+		return fmt.Sprintf("the disk is full: %s has only %s of free space", shell.Path(dir), humanize.IBytes(free))
+	}
+	return exitcause.LimitOrFullDisk(output)
+}
