@@ -115,12 +115,12 @@ var _ = Describe("user-supplied backup and restore scripts", Label("cli", "etcd"
 	})
 
 	DescribeTable("fail before the fault is injected if there is no backup",
-		func(ctx SpecContext, lines, wantMistake string, args ...string) {
+		func(ctx SpecContext, lines, wantMistake string) {
 			u := processUser()
 			save := u.put("save.sh", []byte("#!/bin/sh\n"+lines+"\n"))
 			Expect(os.Chmod(save, 0o700)).To(Succeed())
 			restore := absolute("testdata/restore.sh")
-			p := u.run("rehearse", append([]string{"--keys", "300", "--backup-command", save, "--runbook", restore}, args...)...)
+			p := u.run("rehearse", "--keys", "300", "--backup-command", save, "--runbook", restore)
 			p.expectExit(ctx, 1)
 			Expect(p.report().Mistake()).To(ContainSubstring(wantMistake))
 			Expect(p.report().Verdict).To(beExplainedAs(unexplained))
@@ -130,7 +130,7 @@ var _ = Describe("user-supplied backup and restore scripts", Label("cli", "etcd"
 		},
 		Entry("because it failed", "setsid sleep 1000 & exit 3", "code 3"),
 		Entry("because nothing was written", Label("full"), "true", "nothing to DRILL_STORE"),
-		Entry("because it hangs", Label("full"), "setsid sleep 1000 & sleep 1000", "did not finish", "--timeout", "60s"),
+		Entry("because it hangs", Label("full"), "setsid sleep 1000 & sleep 1000", "did not finish within 2m"),
 	)
 
 	DescribeTable("have no verdict if the unusable backup replaces the previous one",

@@ -2,7 +2,6 @@ package phase
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -54,13 +53,10 @@ func CheckOwnCodeRuntime(runtime harness.Runtime) error {
 }
 
 // OwnCodeTimeout returns the time limit for one call of the user's code: 2 minutes plus the time for a database of the given size at
-// minSaveRate, but at most half of the run's remaining time.
-func OwnCodeTimeout(ctx context.Context, databaseBytes int64) time.Duration {
-	timeout := 2*time.Minute + time.Duration(databaseBytes/minSaveRate)*time.Second
-	if deadline, ok := ctx.Deadline(); ok {
-		timeout = min(timeout, time.Until(deadline)/2)
-	}
-	return timeout.Round(time.Second)
+// minSaveRate. It does not depend on the run's remaining time, because a call that exceeds it fails. If the run's timeout stops a call
+// first, there is no verdict.
+func OwnCodeTimeout(databaseBytes int64) time.Duration {
+	return 2*time.Minute + time.Duration(databaseBytes/minSaveRate)*time.Second
 }
 
 // ScriptHost returns the host on which a scenario's backup and restore commands run. Close stops their processes.
