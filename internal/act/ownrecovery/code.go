@@ -45,6 +45,9 @@ type Code[R Request] struct {
 	Name string
 	// Run calls the code. etcd is the member's build, in the form that Runtime.Prepare accepts.
 	Run func(ctx context.Context, etcd string, request R) error
+
+	// cleanup is how long Run waits for the code to clean up after its context has ended.
+	cleanup time.Duration
 }
 
 // ErrNotRun marks an error of Code.Run for which the code is not to blame.
@@ -79,11 +82,11 @@ func (c Code[R]) Call(ctx context.Context, timeout time.Duration, etcd string, r
 	select {
 	case err = <-returned:
 	case <-ctx.Done():
-		err = awaitReturn(returned)
+		err = c.awaitReturn(returned)
 	case <-time.After(timeout):
 		err = fmt.Errorf("it did not finish within %s", timeout)
 		cancel(err)
-		if last := awaitReturn(returned); errors.Is(last, err) { // a command adds its output
+		if last := c.awaitReturn(returned); errors.Is(last, err) { // a command adds its output
 			err = last
 		}
 	}
@@ -99,11 +102,11 @@ func (c Code[R]) Call(ctx context.Context, timeout time.Duration, etcd string, r
 }
 
 // awaitReturn returns the error of code that has been told to stop, or nil if it keeps running.
-func awaitReturn(returned <-chan error) error {
+func (c Code[R]) awaitReturn(returned <-chan error) error {
 	select {
 	case err := <-returned:
 		return err
-	case <-time.After(returnGrace):
+	case <-time.After(c.cleanup + returnGrace):
 		return nil
 	}
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
-// terminationGrace is how long a Command may take to clean up after SIGTERM.
-const terminationGrace = 10 * time.Second
+// TerminationGrace is how long a Command or a script on a Host may take to clean up after SIGTERM.
+const TerminationGrace = 10 * time.Second
 
 // Command is a user's test that breaks and recovers a cluster. It inherits the environment and the working directory.
 type Command struct {
@@ -28,7 +28,7 @@ type Command struct {
 // Run runs the command in its own process group and returns how it exited. A non-zero exit code is not an error.
 //
 // If the command exits by itself, its background processes keep running, because they may be the recovered members. If the context is done
-// first, the whole group receives SIGTERM, and SIGKILL once the command has exited or terminationGrace has passed.
+// first, the whole group receives SIGTERM, and SIGKILL once the command has exited or TerminationGrace has passed.
 func (c Command) Run(ctx context.Context) (*os.ProcessState, error) {
 	starter := subprocess.NewStarter()
 	defer starter.Close()
@@ -52,15 +52,19 @@ func (c Command) Run(ctx context.Context) (*os.ProcessState, error) {
 		return process.State, nil
 	case <-ctx.Done():
 	}
-	// A process that has tried to read from the terminal is stopped, and would not handle SIGTERM.
-	err = errors.Join(subprocess.SignalGroup(process.PID, syscall.SIGTERM), subprocess.SignalGroup(process.PID, syscall.SIGCONT))
+	err = askToExit(process.PID)
 	select {
 	case <-process.Exited:
-	case <-time.After(terminationGrace):
+	case <-time.After(TerminationGrace):
 	}
 	err = errors.Join(err, guard.Kill())
 	<-process.Exited
 	return process.State, err
+}
+
+// askToExit sends SIGTERM to a process group. A process that has tried to read from the terminal is stopped, and also needs SIGCONT.
+func askToExit(group int) error {
+	return errors.Join(subprocess.SignalGroup(group, syscall.SIGTERM), subprocess.SignalGroup(group, syscall.SIGCONT))
 }
 
 // start starts the given arguments with the command's streams.

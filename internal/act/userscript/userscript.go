@@ -50,7 +50,7 @@ const (
 )
 
 // Run runs the script and returns its exit code once its output is in the log. Its children keep running until s.Site is closed. When
-// the context is done, the script is killed and the error is the context's cause.
+// the context is done, the script is stopped and the error is the context's cause.
 func (s Script) Run(ctx context.Context) (code int, err error) {
 	output, logDone, err := s.openOutput()
 	if err != nil {
