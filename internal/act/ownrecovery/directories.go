@@ -74,6 +74,9 @@ func examine(ctx context.Context, worker offline.Worker, code string, request Re
 	if _, err := os.Stat(database); errors.Is(err, fs.ErrNotExist) {
 		return dir, partial(databasePath + " is missing")
 	}
+	if err := dir.checkReleased(ctx, code); err != nil {
+		return dir, err
+	}
 	if files, _ := wal.Files(dir.walDir()); len(files) > 0 { // the directory need not exist
 		dir.Member, dir.Cluster = wal.Owner(filepath.Join(dir.walDir(), files[0]))
 	}

@@ -1,11 +1,15 @@
 package ownrecovery
 
 import (
+	"context"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"time"
 
+	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+	"github.com/etcd-drill/etcd-drill/internal/sys/filelock"
 	"github.com/etcd-drill/etcd-drill/internal/sys/glob"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
@@ -36,4 +40,23 @@ func (d Directory) checkModes(code string) error {
 		}
 	}
 	return nil
+}
+
+// exitGrace is how long an etcd that the code has told to stop may take to exit.
+const exitGrace = 5 * time.Second
+
+// checkReleased checks that no process has the database open for writing. bbolt holds an exclusive lock for as long as one has.
+func (d Directory) checkReleased(ctx context.Context, code string) error {
+	err := await.Until(ctx, await.Condition{Name: "the database to be closed", Timeout: exitGrace}, func(context.Context) error {
+		if filelock.StateOf(filepath.Join(d.DataDir, databasePath)) == filelock.Held {
+			return filelock.ErrHeld
+		}
+		return nil
+	})
+	if err == nil || ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+	text := fmt.Sprintf("%s reported success, but the database of %s is still locked, so the member could not start on it", code, d.Name)
+	return verify.OwnCodeFailure(verify.NotRestored, text,
+		"If your code starts etcd or opens the database, stop etcd and close the database before it returns. etcd-drill starts the members.")
 }

@@ -6,6 +6,10 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
+
+	bolt "go.etcd.io/bbolt"
 
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
@@ -59,5 +63,20 @@ func TestFilesThatTheirOwnerCannotUseFail(t *testing.T) {
 			t.Errorf("%s with the mode %o: got usable = %t", c.name, c.mode, !c.usable)
 		}
 		check(t, os.Chmod(path, 0o700))
+	}
+}
+
+func TestADatabaseThatRemainsOpenFails(t *testing.T) {
+	for closedAfter, fails := range map[time.Duration]bool{time.Second: false, time.Hour: true} {
+		synctest.Test(t, func(t *testing.T) {
+			request := newRestored(t)
+			db, err := bolt.Open(filepath.Join(request.DataDir, databasePath), 0o600, nil)
+			check(t, err)
+			defer db.Close() //nolint:errcheck // it has no data
+			defer time.AfterFunc(closedAfter, func() { _ = db.Close() }).Stop()
+			if failsWith(t, request, "is still locked") != fails {
+				t.Errorf("closed after %s: got FAILED = %t", closedAfter, !fails)
+			}
+		})
 	}
 }
