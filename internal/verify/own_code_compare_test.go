@@ -172,6 +172,15 @@ func TestCompareNamesTheDifference(t *testing.T) {
 	}
 }
 
+func TestCompareSaysThatDeltasHaveDroppedLeases(t *testing.T) {
+	result := resultFor(newStore().do("d=1", "e=1", "f=1", "g=1", "h=1"))
+	result.Last = newStore().do("d=1@1", "e=1@1", "f=1", "g=1", "h=1").database()
+	const want = "Keys from the deltas have lost their leases (2)"
+	if f := findingOf(t, new(verify.OwnCode).Compare(result)); f.Outcome != verify.Damaged || !strings.Contains(f.Text, want) {
+		t.Errorf("got %+v, want a failure with %q", f, want)
+	}
+}
+
 func TestCompareBlamesNothingThatAnUnknownHistoryCouldExplain(t *testing.T) {
 	for name, c := range map[string]struct {
 		restored *store

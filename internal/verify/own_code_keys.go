@@ -16,6 +16,7 @@ type keyMatch struct {
 	restored int64   // the number of restored keys
 	wrong    int64   // keys that break the rule
 	first    Finding // for the first of them
+	unleased int64   // those of them that were put with a lease after the backup had started, and have none
 	expired  int64   // keys that are absent because their lease has expired in the restore
 	inexact  int64   // keys that obey the rule, but differ in a revision or are absent
 	// kept and moved count the keys that have their value from before the backup, at the same revision and at a different one.
@@ -323,6 +324,9 @@ func (m *keyMatch) add(s keyState, f *Finding, start int64) {
 			m.first = *f
 		}
 		m.wrong++
+		if isUnleased := s.got.Key != "" && s.got.Lease == 0 && s.want.Lease != 0; isUnleased && s.want.Mod > start {
+			m.unleased++
+		}
 	case s.hasExpired():
 		m.expired++
 		m.inexact++
