@@ -1,6 +1,6 @@
-// Package deltas is the core of a correct incremental backup tool. It records the revisions that follow a
-// snapshot, and repeats them on a member that was restored from that snapshot. Like any tool that is based on a watch, it sees neither
-// users nor leases without keys.
+// Package deltas is the core of a correct incremental backup tool, for the manual's example and for tests. It records the revisions that
+// follow a snapshot, and repeats them on a member that was restored from that snapshot. Like any tool that is based on a watch, it sees
+// neither users nor leases without keys.
 package deltas
 
 import (
