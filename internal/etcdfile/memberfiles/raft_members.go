@@ -9,7 +9,6 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/internal/etcdfile/wal"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
-	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
 // raftMembers is the membership on which Raft bases its quorum. The member list in a database is only a copy, which can be wrong.
@@ -66,25 +65,6 @@ func (r raftMembers) record(id identity.MemberID, change raftpb.ConfChangeType, 
 		return
 	}
 	r.known[id] = true
-}
-
-// LeftoverMembers returns the members of a backup that the Raft state in these files neither lists nor has removed. A restore with etcdctl
-// 3.4 leaves the previous cluster's members in the database (etcd-io/etcd#20967). The result is empty unless the files belong to the
-// backup's cluster and are at least as new as the backup.
-func (f *Files) LeftoverMembers(backup recovery.Source) []ledger.MemberSeat {
-	if f.WAL == nil || backup.RaftIndex == 0 || !slices.Contains(backup.MemberIDs(), f.WAL.Member) {
-		return nil
-	}
-	raft, ok := f.raftMembers(backup.RaftIndex)
-	unknown := membersWhere(backup.Members, func(m ledger.MemberSeat) bool { return ok && !raft.known[m.ID] })
-	if len(unknown) == 0 {
-		return nil
-	}
-	// A member keeps its ID in a smaller cluster if it restarts empty, or is restored with the same token. Its former peers were real.
-	stored := readStoredMembers(backup.Path)
-	return membersWhere(unknown, func(m ledger.MemberSeat) bool {
-		return !stored.isInConfState(f.WAL.Member) || !stored.isInConfState(m.ID)
-	})
 }
 
 func membersWhere(members []ledger.MemberSeat, keep func(ledger.MemberSeat) bool) []ledger.MemberSeat {

@@ -119,10 +119,7 @@ func learnerObstacles(database recovery.Source, raft raftMembers) []Obstacle {
 // describeLeftovers returns "" if nothing shows that the database lists members that do not exist.
 func describeLeftovers(database recovery.Source, raft raftMembers, hasRaft bool) string {
 	format := "the database lists %s that the cluster does not have: %s"
-	isSuspect := func(m ledger.MemberSeat) bool {
-		index, isRemoved := raft.removedAt[m.ID]
-		return !raft.known[m.ID] || isRemoved && index <= database.RaftIndex
-	}
+	isSuspect := func(m ledger.MemberSeat) bool { return raft.isLeftover(m.ID, database.RaftIndex) }
 	if !hasRaft {
 		format = "the database lists %s that cannot all exist, because they share peer URLs: %s"
 		isSuspect = func(m ledger.MemberSeat) bool {

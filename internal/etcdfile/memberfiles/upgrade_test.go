@@ -34,6 +34,8 @@ func brokenClusters() map[string]brokenCluster {
 		"learners":        {kind: StoredLearners, isInSnapshot: true, create: grownOn3519, cure: restart},
 		"leftovers":       {kind: Leftovers, isInSnapshot: true, create: restoredOn34, cure: restart},
 		"leftovers-moved": {kind: Leftovers, create: movedOn34, cure: restart},
+		"forced":          {kind: Leftovers, create: forcedOn3521, cure: restart},
+		"forced-3.6":      {kind: Leftovers, create: upgradedAfterForce, cure: restore},
 		"leftovers-3.6":   {kind: Leftovers, isInSnapshot: true, create: upgradedWithLeftovers, cure: restore},
 	}
 }
@@ -88,6 +90,38 @@ func upgradedWithLeftovers(t *testing.T) *liveCluster {
 	return c
 }
 
+// forcedOn3521 returns a cluster that was forced and has grown again. If the database is ahead of the WAL's commit index at the crash, etcd
+// takes the first removal for an entry that it has already applied.
+func forcedOn3521(t *testing.T) *liveCluster {
+	c := startCluster(t, 3, "3.5.21")
+	first := c.members[0]
+	c.etcdctl("3", "del", "/missing") // the forced cluster overwrites this entry
+	c.etcdctl("3", "snapshot", "save", filepath.Join(t.TempDir(), "unused.db")) // commits the database
+	for _, m := range c.members {
+		check(t, m.process.Process.Kill())
+	}
+	for _, m := range c.members {
+		m.stop()
+	}
+	c.members = c.members[:1]
+	c.start(first, "--force-new-cluster")
+	c.put(3)
+	c.roll("3.5.21")
+	c.grow()
+	c.grow()
+	return c
+}
+
+func upgradedAfterForce(t *testing.T) *liveCluster {
+	c := forcedOn3521(t)
+	c.version = "3.6"
+	for _, m := range c.members { // the cluster version may not rise, because the leader waits for the leftover
+		c.whileStopped(m, func() {})
+	}
+	c.put(1)
+	return c
+}
+
 // describe returns the fields that an offline check provides about a database's cluster.
 func describe(t *testing.T, path string) recovery.Source {
 	t.Helper()
@@ -133,11 +167,12 @@ func TestUpgradeObstacles(t *testing.T) {
 			} else {
 				requireObstacles(t, &Files{}, snapshot.Path)
 			}
-			if got, want := files.LeftoverMembers(snapshot), len(snapshot.Members)-3; len(got) != want {
+			want := len(snapshot.Members) - 3
+			if got, _ := files.LeftoverMembers(snapshot); len(got) != want {
 				t.Errorf("got the leftover members %+v, want %d", got, want)
 			}
 			snapshot.RaftIndex = files.WAL.Last().Index + 1
-			if got := files.LeftoverMembers(snapshot); len(got) > 0 {
+			if got, _ := files.LeftoverMembers(snapshot); len(got) > 0 {
 				t.Errorf("got the leftover members %+v from files that are older than the backup", got)
 			}
 		})
@@ -210,7 +245,7 @@ func TestHealthyClustersHaveNoObstacles(t *testing.T) {
 				requireObstacles(t, files, files.DB())
 				requireObstacles(t, &Files{}, filepath.Join(dir, stage.Name(), "snapshot.db"))
 				for _, backup := range stages {
-					if got := files.LeftoverMembers(describe(t, filepath.Join(dir, backup.Name(), "snapshot.db"))); len(got) > 0 {
+					if got, _ := files.LeftoverMembers(describe(t, filepath.Join(dir, backup.Name(), "snapshot.db"))); len(got) > 0 {
 						t.Errorf("files %q, backup %q: got the leftover members %+v", stage.Name(), backup.Name(), got)
 					}
 				}

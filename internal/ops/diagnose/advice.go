@@ -22,7 +22,7 @@ func Decide(f Facts) Diagnosis {
 		Cluster:   c.view.cluster,
 		Quorum:    c.members.hasQuorum(),
 		Alarms:    memberstatus.Alarms(c.alarms),
-		Members:   append([]Member{}, c.members...),
+		Members:   append(append([]Member{}, c.members...), c.leftovers...),
 	}
 	if len(d.Alarms) == 0 {
 		d.Alarms = c.storedAlarms()
@@ -172,6 +172,9 @@ func (c cluster) describeStopped() string {
 // bringBack advises on members that do not respond, and that may still have their data.
 func (c cluster) bringBack() (string, []Step) {
 	missing := c.members.in(Down, Silent, Stopped, Hung)
+	if len(missing) == 0 && len(c.leftovers) > 0 {
+		return c.describeLeftovers()
+	}
 	duplicates := missing.where(c.isProvenDuplicate)
 	if len(duplicates) > 0 && len(duplicates)+len(c.members.in(Serving)) == len(c.members) {
 		return c.describeDuplicates(duplicates)

@@ -52,8 +52,14 @@ func Run(ctx context.Context, o Options) Diagnosis {
 		host, examined = examineHost(ctx, o)
 		facts.Host = &host
 	}
+	var membership func() (Membership, bool)
 	for {
 		facts.explore(ctx, o, examined)
+		if c := facts.cluster(); membership == nil && c.mayListLeftovers() {
+			host := *c.Host // explore may change the original meanwhile
+			c.Host = &host
+			membership = Begin(ctx, c.readMembership)
+		}
 		deadline, _ := ctx.Deadline()
 		if !facts.cluster().mayBeTemporary() || time.Until(deadline) < retryTime || await.Pause(ctx, 500*time.Millisecond) != nil {
 			break
@@ -66,6 +72,9 @@ func Run(ctx context.Context, o Options) Diagnosis {
 			facts.Host.Data.Holds.Forked, facts.Host.Data.Holds.SharedWith = c.compareHistory(ctx, o)
 		}
 		facts.LaterHistories = watchSyncs(ctx, o, c.readings())
+	}
+	if membership != nil && facts.Host.Data.Locked {
+		facts.Host.Data.Membership, _ = membership() // after a timeout, every removal has a warning
 	}
 	return Decide(facts)
 }

@@ -121,6 +121,8 @@ func (c cluster) condition() Condition {
 		return Inconsistent
 	case len(c.members.where(Member.responds)) == 0 || len(c.strangers()) > 0 || c.mayBeDetached():
 		return Unknown
+	case len(c.leftovers) > 0:
+		return Degraded
 	}
 	return Healthy
 }

@@ -120,6 +120,8 @@ type Data struct {
 	Version string
 	// Obstacles are the defects in the files that harm etcd 3.6 and later.
 	Obstacles []memberfiles.Obstacle
+	// Membership is the zero value unless the Raft state has been read.
+	Membership Membership
 	// IsPristine is set if the files are as a restore has left them, because they have never received an entry from a leader.
 	IsPristine bool
 	// Misplaced lists the files in the data directory that etcd does not use.

@@ -206,6 +206,10 @@ func (d Data) verify(ctx context.Context, layout datadir.Layout, worker offline.
 		versions = []string{files.Database.StorageVersion}
 		d.Suspicion = files.Database.Suspicion
 		d.Obstacles, _ = files.UpgradeObstacles(files.Database.Source)
+		leftovers, _ := files.LeftoverMembers(files.Database.Source)
+		for _, m := range leftovers {
+			d.Membership.Leftovers = append(d.Membership.Leftovers, m.ID)
+		}
 	}
 	return d, append([]string{files.Version()}, versions...)
 }

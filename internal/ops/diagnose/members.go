@@ -23,6 +23,8 @@ type cluster struct {
 	Facts
 	view    view
 	members members
+	// leftovers are the entries of the member list that Raft does not have. They are not among the members.
+	leftovers members
 	// alarms holds the active alarms in etcd's wording, which includes the member that each is for.
 	alarms []string
 	// isSplit is set if a separate cluster has several members.
@@ -70,6 +72,7 @@ func (f Facts) cluster() cluster {
 		}
 	}
 	c.addHost()
+	c.separateLeftovers()
 	c.addOutsiders()
 	c.markMoved()
 	if i := slices.IndexFunc(c.members, func(m Member) bool { return m.Local }); i >= 0 && c.isDetached() {

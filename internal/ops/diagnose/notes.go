@@ -12,7 +12,7 @@ import (
 // usageNotes explains why the arguments or the advice to change hosts may have no effect.
 func (c cluster) usageNotes(steps []Step) (notes []string) {
 	for _, name := range c.Lost {
-		isListed := slices.ContainsFunc(c.members, func(m Member) bool { return m.Name == name || m.ID.String() == name })
+		isListed := slices.Concat(c.members, c.leftovers).has(func(m Member) bool { return m.Name == name || m.ID.String() == name })
 		isListed = isListed || slices.Contains(c.absentees().names(), name)
 		if !isListed && len(c.members) > 0 && !c.view.partial {
 			notes = append(notes, fmt.Sprintf("--lost %q is not in the member list.", name))
@@ -64,7 +64,7 @@ func (c cluster) notes(condition Condition) (notes []string) {
 			add("%s is at a higher revision than the cluster, so it may have the data that you want to keep.", m.Name)
 		}
 	}
-	return slices.Concat(notes, c.duplicateNotes(), c.performanceNotes())
+	return slices.Concat(notes, c.leftoverNotes(), c.performanceNotes())
 }
 
 // hostNotes returns the evidence on this host.

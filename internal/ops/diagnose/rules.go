@@ -44,7 +44,10 @@ type effect struct {
 
 // vet returns the steps up to the first one that breaks a rule, followed by what the user must find out or decide instead.
 func (c cluster) vet(proposed []Step) (steps []Step) {
-	rules := []func(effect) []Step{c.requireLogin, c.requireHistory, c.requireQuorum, c.requireSource, c.requireAllMembers, c.requireData}
+	rules := []func(effect) []Step{
+		c.requireLogin, c.requireRealMembers, c.requireHistory, c.requireQuorum, c.requireSource, c.requireAllMembers, c.requireData,
+	}
+	var warned string
 	for _, step := range proposed {
 		for _, rule := range rules {
 			instead := rule(step.effect)
@@ -60,6 +63,10 @@ func (c cluster) vet(proposed []Step) (steps []Step) {
 		}
 		if len(step.commands) > 0 {
 			step.Script = script(c.preconditions(step.effect), step.commands)
+		}
+		if warning := c.removalWarning(step.effect.removes); warning != "" && warning != warned {
+			steps = append(steps, Step{Text: warning})
+			warned = warning
 		}
 		if step.Text != "" {
 			steps = append(steps, step)

@@ -26,7 +26,7 @@ type situation struct {
 	createsPlan bool
 
 	local localData
-	// leftoverMembers are the backup's members that the local Raft state does not know. It is empty if the user has specified the members.
+	// leftoverMembers are the backup's members that the local Raft state lacks. It is empty if the user has specified the members.
 	leftoverMembers []ledger.MemberSeat
 	// used records the plans that have been applied to the data directory, and usedBefore is the result of reading it.
 	used       usedPlans

@@ -8,6 +8,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/etcdfile/memberfiles"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
+	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
 // checkLeftoverMembers refuses to create a plan with members that exist only in the backup's database. They would count toward quorum.
@@ -21,9 +22,22 @@ func (s situation) checkLeftoverMembers() error {
 	others := slices.DeleteFunc(slices.Clone(s.source.Members), func(m ledger.MemberSeat) bool {
 		return slices.ContainsFunc(s.leftoverMembers, func(leftover ledger.MemberSeat) bool { return leftover.ID == m.ID })
 	})
-	return fmt.Errorf("%w: it includes %s, which this node's Raft state neither lists nor has removed. A restore with etcdctl 3.4 leaves "+
-		"such members in the database, and they would count toward quorum.\nSpecify every real member. According to this node, that is `%s`",
-		ErrNoMembers, memberfiles.DescribeMembers(s.leftoverMembers), memberFlags(others))
+	return fmt.Errorf("%w: it includes %s, which the cluster did not have according to this node's Raft state. --force-new-cluster or an "+
+		"old restore can leave such members in the database, and they would count toward quorum.\nSpecify every real member. According to "+
+		"this node, that is `%s`", ErrNoMembers, memberfiles.DescribeMembers(s.leftoverMembers), memberFlags(others))
+}
+
+const noticeLeftover noticeKind = "leftover members"
+
+// suspectNotices warns about members that may be leftovers, on a node whose files cannot decide that.
+func suspectNotices(source recovery.Source) []notice {
+	suspects := memberfiles.SuspectedLeftovers(source)
+	if len(suspects) == 0 {
+		return nil
+	}
+	return []notice{noticef(noticeLeftover, "The backup lists %s, but its copy of Raft's membership does not. A member that no longer "+
+		"exists would count toward quorum. In that case, specify each real member with --member NAME=PEER-URL.",
+		memberfiles.DescribeMembers(suspects))}
 }
 
 // memberFlags returns the --member flags for a backup's members, with a placeholder for a missing name.

@@ -53,7 +53,10 @@ func (op *operation) prepare(ctx context.Context, b backup) (s situation, notice
 	}
 	defer files.Close()
 	if len(op.Members) == 0 {
-		s.leftoverMembers = files.LeftoverMembers(b.source)
+		var isKnown bool
+		if s.leftoverMembers, isKnown = files.LeftoverMembers(b.source); !isKnown {
+			notices = append(notices, suspectNotices(b.source)...)
+		}
 	}
 	leftovers := leftoverNotices(op.Local, files, b)
 	if err := checkNotEmpty(b.source, op.Force); err != nil {

@@ -1,0 +1,128 @@
+package diagnose
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/etcd-drill/etcd-drill/harness/identity"
+	"github.com/etcd-drill/etcd-drill/internal/etcdfile/memberfiles"
+)
+
+// etcd 3.6 and later take the member list from the database, which can have leftover members; see package memberfiles. Such an entry looks
+// like a member that is down, but Raft does not count it, and its removal can crash every member.
+
+// Membership is what the Raft state on this host says about the member list.
+type Membership struct {
+	// Leftovers are the listed members that Raft does not have.
+	Leftovers []identity.MemberID
+	// IsCurrent is set if the Raft state has been compared with the list of a cluster with quorum, so that there are no other leftovers.
+	IsCurrent bool
+}
+
+// mayListLeftovers reports whether the member on this host responds, and lists a member that does not.
+func (c cluster) mayListLeftovers() bool {
+	local := c.members.local()
+	isReadable := local.is(Serving, NoQuorum) && local.responds() && c.Host.hasSeenFiles() && !c.isDetached()
+	return isReadable && !memberfiles.IsBefore(local.response.Status.Version, "3.6") &&
+		c.members.listed().has(func(m Member) bool { return !m.is(Serving, NoQuorum) })
+}
+
+// readMembership compares the member list with the WAL of the running member on this host. It returns the zero value if that fails.
+func (c cluster) readMembership() Membership {
+	local := c.members.local()
+	files, err := memberfiles.Read(memberfiles.At(c.Host.DataDir, c.Host.WALDir), nil)
+	if err != nil { // every removal then has a warning
+		return Membership{}
+	}
+	defer files.Close()
+	if files.WAL == nil || files.WAL.Member != local.ID || files.WAL.Cluster != c.view.cluster {
+		return Membership{}
+	}
+	v := viewOf(local.response)
+	if local.is(Serving) {
+		v = c.view
+	}
+	var listed []identity.MemberID
+	for _, entry := range v.list {
+		listed = append(listed, identity.MemberID(entry.ID))
+	}
+	leftovers, ok := files.LeftoversAmong(listed, v.applied)
+	return Membership{Leftovers: leftovers, IsCurrent: ok && local.is(Serving)}
+}
+
+// separateLeftovers takes the leftovers out of the members, so that no advice counts, restores or removes them.
+func (c *cluster) separateLeftovers() {
+	if c.Host == nil {
+		return
+	}
+	isLeftover := func(m Member) bool {
+		return slices.Contains(c.Host.Data.Membership.Leftovers, m.ID) && !m.Local && !m.is(Serving)
+	}
+	c.leftovers = c.members.where(isLeftover)
+	c.members = slices.DeleteFunc(c.members, isLeftover)
+	for i := range c.leftovers {
+		c.leftovers[i].Detail = "leftover: Raft does not have this member"
+	}
+}
+
+// leftoverNotes names the leftovers whatever the advice is.
+func (c cluster) leftoverNotes() []string {
+	if len(c.leftovers) == 0 {
+		return c.duplicateNotes()
+	}
+	var names []string
+	for _, m := range c.leftovers {
+		names = append(names, fmt.Sprintf("%s (%s)", m.Name, m.ID))
+	}
+	return []string{fmt.Sprintf("According to this host's Raft state, the cluster does not have %s. --force-new-cluster or an old restore "+
+		"can leave such a member in the database (etcd-io/etcd#20967). %s.", series(names), memberfiles.RestoreWithoutLeftovers)}
+}
+
+// describeLeftovers advises on a cluster whose real members are all healthy.
+func (c cluster) describeLeftovers() (string, []Step) {
+	summary := fmt.Sprintf("The cluster has quorum, but its member list has %s.", count(len(c.leftovers), "leftover member"))
+	return summary, append([]Step{{Text: "No member needs to be restarted or replaced."}}, c.restoreWithoutLeftovers()...)
+}
+
+// restoreWithoutLeftovers returns the alternative that corrects the member list from a snapshot of the member on this host.
+func (c cluster) restoreWithoutLeftovers() []Step {
+	local := c.members.local()
+	if !local.is(Serving) || !local.responds() || local.Learner || c.isManaged() || len(c.Host.Commands.Stop) == 0 {
+		return nil
+	}
+	file := c.snapshotFile(local)
+	step := Step{
+		Text: "To correct the list, first stop all clients, because their later writes would be lost. Then save a snapshot and restore " +
+			"it with this script. Copy the snapshot to any other hosts, and run the command that restore prints on each of them.",
+		Alternative: true,
+		commands:    append(c.snapshotCommands(file), c.restore(file, "--force", c.memberFlag())),
+		effect:      effect{action: "drop-leftovers", target: c.Host.DataDir, isLocal: true, contacts: members{local}},
+		refusal:     "The list cannot be corrected yet.",
+	}
+	return []Step{step}
+}
+
+// requireRealMembers completes rule 1. etcd refuses to add a member while a listed voter is not connected, so a replacement would stop
+// after its removal.
+func (c cluster) requireRealMembers(e effect) []Step {
+	isAddition := e.addsVoter || e.newcomer.Name != ""
+	if !isAddition || !c.view.running || len(c.leftovers.voters()) == 0 {
+		return nil
+	}
+	return []Step{{Text: fmt.Sprintf("etcd accepts no new member while its list has a leftover member. Stop the clients, save a snapshot, "+
+		"and stop etcd on every host. Then restore the snapshot with `%s restore FILE %s`.", c.Program, c.memberFlag())}}
+}
+
+// removalWarning returns the sentences that must precede the removal of members that may be leftovers, or "".
+func (c cluster) removalWarning(removes members) string {
+	isAffected := func(m Member) bool { return !m.responds() || strings.HasPrefix(m.response.Status.Version, "3.6.") }
+	isChecked := c.Host != nil && c.Host.Data.Membership.IsCurrent
+	doubtful := removes.where(func(m Member) bool { return !m.response.Quorum || m.is(Separate) })
+	if isChecked || len(doubtful) == 0 || !c.members.in(Serving).has(isAffected) {
+		return ""
+	}
+	return fmt.Sprintf("Warning: etcd 3.6 can list members that --force-new-cluster or an old restore has left in its database, and removing "+
+		"one can crash every member. This host's files cannot rule that out for %s. If this cluster has ever been forced or restored, "+
+		"first run diagnose as root on a healthy member's host, and stop if it reports a leftover member.", series(doubtful.names()))
+}
