@@ -151,7 +151,7 @@ func (m Member) checkUnit(ctx context.Context, p *problems, want Expected) {
 func (m Member) checkPeerURLs(ctx context.Context, p *problems, want Expected) {
 	s := m.Startup
 	planned := strings.Join(want.PeerURLs, ",")
-	advertises := sameValue(flagPeerURLs, s.values[flagPeerURLs], planned)
+	advertises := SamePeerURLs(ctx, splitURLs(s.values[flagPeerURLs]), want.PeerURLs)
 	listens := slices.ContainsFunc(want.PeerURLs, func(peerURL string) bool {
 		return slices.ContainsFunc(splitURLs(s.values[flagListenPeer]), func(listen string) bool {
 			return receives(ctx, listen, peerURL, advertises)

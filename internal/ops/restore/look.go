@@ -39,7 +39,7 @@ func (op *operation) prepare(ctx context.Context, b backup) (s situation, notice
 		}
 	}
 	if forAnyNode := op.DryRun && op.Local.Name == "" && len(op.Local.PeerURLs) == 0; !forAnyNode {
-		if s.self, err = s.members.local(op.Local.Name, op.Local.PeerURLs); err != nil {
+		if s.self, err = s.members.local(ctx, op.Local.Name, op.Local.PeerURLs); err != nil {
 			return s, nil, op.explainUnknownMember(err)
 		}
 	}

@@ -2,6 +2,7 @@ package restore
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
+	"github.com/etcd-drill/etcd-drill/internal/ops/node"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
@@ -178,7 +180,7 @@ func (ms Members) clusterID(plan Plan) identity.ClusterID {
 }
 
 // local returns the member with the given name and peer URLs. One of the two may be empty.
-func (ms Members) local(name string, peerURLs []string) (Member, error) {
+func (ms Members) local(ctx context.Context, name string, peerURLs []string) (Member, error) {
 	if len(peerURLs) > 0 {
 		var err error
 		if peerURLs, err = normalizeURLs(peerURLs); err != nil {
@@ -189,6 +191,10 @@ func (ms Members) local(name string, peerURLs []string) (Member, error) {
 	if name == "" {
 		i = slices.IndexFunc(ms, func(m Member) bool { return slices.Equal(m.PeerURLs, peerURLs) })
 	}
+	matches := func(m Member) bool { return node.SamePeerURLs(ctx, m.PeerURLs, peerURLs) }
+	if name == "" && i < 0 && len(peerURLs) > 0 {
+		i = slices.IndexFunc(ms, matches)
+	}
 	const remedy = "If names or addresses have changed since the backup, specify every member with --member NAME=PEER-URL"
 	switch {
 	case name == "" && len(peerURLs) == 0:
@@ -197,7 +203,7 @@ func (ms Members) local(name string, peerURLs []string) (Member, error) {
 	case i < 0:
 		return Member{}, fmt.Errorf("%w: %q is not in the member list (%s). Check --name. %s",
 			ErrUnknownMember, cmp.Or(name, strings.Join(peerURLs, ",")), ms, remedy)
-	case len(peerURLs) > 0 && !slices.Equal(ms[i].PeerURLs, peerURLs):
+	case len(peerURLs) > 0 && !matches(ms[i]):
 		return Member{}, fmt.Errorf("%w: %s has the peer URL %s on this node, but %s in the member list. %s",
 			ErrUnknownMember, name, strings.Join(peerURLs, ","), ms[i].peerURLList(), remedy)
 	}

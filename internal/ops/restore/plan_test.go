@@ -3,6 +3,8 @@ package restore
 import (
 	"errors"
 	"math"
+	"net"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -134,9 +136,23 @@ func TestLocalMember(t *testing.T) {
 		{peerURL: "http://c:2380"},
 		{},
 	} {
-		got, err := members.local(test.name, strings.Fields(test.peerURL))
+		got, err := members.local(t.Context(), test.name, strings.Fields(test.peerURL))
 		if got.Name != test.want || errors.Is(err, ErrUnknownMember) != (test.want == "") {
 			t.Errorf("%+v: got %v, %v, want member %q", test, got, err, test.want)
+		}
+	}
+}
+
+func TestLocalMemberIsComparedByAddress(t *testing.T) {
+	host, _ := os.Hostname() // the lookup then fails
+	address, err := net.ResolveTCPAddr("tcp", host+":2380")
+	if err != nil || host == "localhost" { // etcd does not resolve localhost
+		t.Skip("this host has no name with an address")
+	}
+	members := parseMembers(t, "a=http://"+host+":2381,b=http://"+host+":2380")
+	for name, want := range map[string]string{"b": "b", "": "b", "a": ""} {
+		if got, err := members.local(t.Context(), name, []string{"http://" + address.String()}); got.Name != want {
+			t.Errorf("name %q: got %v, %v, want member %q", name, got, err, want)
 		}
 	}
 }
