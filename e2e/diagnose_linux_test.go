@@ -340,6 +340,37 @@ var _ = Describe("diagnose", Label("cli", "etcd"), func() {
 		Entry("by recovering from the survivor", full, []string{"a"}, false, nothing),
 	)
 
+	It("restores a cluster that has quorum without the hosts that are gone", func(ctx SpecContext) {
+		o := startOutage(ctx, newOwnCluster(ctx, "http", "a", "b", "c"))
+		o.keepsMembers = true
+		o.underLoad(ctx, func() {
+			for _, h := range o.hosts[1:] {
+				h.crash(ctx)
+				delete(o.shells, h.name)
+			}
+		})
+		d := o.diagnose(ctx, "a", "etcd-drill diagnose --lost b,c")
+		Expect(o.paste(ctx, "a", alternative(d, "restore this member").Script)).To(BeTrue())
+		Expect(o.diagnose(ctx, "a", "etcd-drill diagnose").Condition).To(Equal(diagnose.Healthy))
+		Expect(o.hosts[0].loadKeys(ctx)).NotTo(BeEmpty())
+		for _, revision := range o.lostWrites(ctx) { // the survivor may not have received the last writes
+			Expect(revision).To(BeNumerically(">", d.Members[0].Revision))
+		}
+	})
+
+	It("adds the wiped hosts that a restore has omitted", full, func(ctx SpecContext) {
+		o := startOutage(ctx, newOwnCluster(ctx, "http", "a", "b", "c"))
+		o.underLoad(ctx, func() {})
+		Expect(o.lostWrites(ctx)).To(BeEmpty()) // the survivor has every write
+		for _, h := range o.hosts[:2] {
+			h.crash(ctx)
+			Expect(os.RemoveAll(h.dataDir)).To(Succeed())
+		}
+		o.recover(ctx, "c")
+		Expect(o.diagnose(ctx, "c", "etcd-drill diagnose").Members).To(HaveLen(3))
+		o.expectLoss(ctx, nothing)
+	})
+
 	It("changes nothing, and agrees with check about a split and a lost quorum", Label("condition:healthy"), func(ctx SpecContext) {
 		o := startOutage(ctx, newOwnCluster(ctx, "http", "a", "b", "c"))
 		a, b, c := o.hosts[0], o.hosts[1], o.hosts[2]

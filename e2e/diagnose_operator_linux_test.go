@@ -385,7 +385,7 @@ func (o *outage) run(ctx context.Context, host, script string) (out string, ok b
 	GinkgoHelper()
 	script = strings.ReplaceAll(script, "etcd-drill restore ", "etcd-drill restore --yes ") // there is no terminal on which to confirm
 	remaining := slices.DeleteFunc(slices.Clone(o.cluster), func(n *ownNode) bool { return o.isGone(n.name) })
-	if len(remaining) < len(o.cluster) || o.hasMoved {
+	if len(remaining) < len(o.cluster) && !o.keepsMembers || o.hasMoved {
 		script = "MEMBERS=" + remaining.memberList() + "\n" + regexp.MustCompile(`^MEMBERS=.*`).ReplaceAllString(script, "")
 	}
 	o.logIn(host)

@@ -44,6 +44,8 @@ type outage struct {
 	seen     []diagnose.Condition
 	restored bool
 	hasMoved bool // a host has a new address
+	// keepsMembers is set if the operator does not set MEMBERS although hosts are gone.
+	keepsMembers bool
 	// isOutside is set if the operator gives diagnose only a directory and client URLs, and stops and starts etcd by hand.
 	isOutside bool
 	// transcript holds every diagnosis, as JSON.

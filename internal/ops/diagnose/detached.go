@@ -138,7 +138,7 @@ func (c cluster) restoreDetached(m Member, hasOthers bool) []Step {
 	step.commands = append(step.commands, c.restore(file, "--force", c.memberFlag()))
 	step.effect.isLocal = true
 	step.Alternative = true
-	return []Step{step, {Text: strings.Join(then, " "), Alternative: true}}
+	return append(c.chooseMembers(), step, Step{Text: strings.Join(then, " "), Alternative: true})
 }
 
 // saveDetached returns the step that saves the data of a member that may be detached, if there is a way to.

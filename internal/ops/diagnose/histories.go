@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/etcd-drill/etcd-drill/internal/collect/probe"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
@@ -142,6 +143,10 @@ func (c cluster) compareMembers() (string, []Step) {
 // keepOwnFiles returns the alternative that replaces a working cluster with the files on this host.
 func (c cluster) keepOwnFiles() Step {
 	step := c.restoreFromFiles("To keep the data of "+c.members.local().Name+" instead, restore the cluster from it:", "--force")
+	if omitted := c.omitted(); len(omitted) > 0 {
+		step.Text = fmt.Sprintf("%s. The script omits %s, unless you first set MEMBERS to NAME=PEER-URL for each member, separated by commas.",
+			strings.TrimSuffix(step.Text, ":"), series(omitted.names()))
+	}
 	step.effect.action = "overrule"
 	step.effect.restores = false // the other members are known to have a different history
 	step.Alternative = true

@@ -7,6 +7,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/internal/etcdfile/memberfiles"
+	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
 // etcd 3.6 and later take the member list from the database, which can have leftover members; see package memberfiles. Such an entry looks
@@ -100,7 +101,7 @@ func (c cluster) restoreWithoutLeftovers() []Step {
 		effect:      effect{action: "drop-leftovers", target: c.Host.DataDir, isLocal: true, contacts: members{local}},
 		refusal:     "The list cannot be corrected yet.",
 	}
-	return []Step{step}
+	return append(c.chooseMembers(), step)
 }
 
 // requireRealMembers completes rule 1. etcd refuses to add a member while a listed voter is not connected, so a replacement would stop
@@ -111,7 +112,8 @@ func (c cluster) requireRealMembers(e effect) []Step {
 		return nil
 	}
 	return []Step{{Text: fmt.Sprintf("etcd accepts no new member while its list has a leftover member. Stop the clients, save a snapshot, "+
-		"and stop etcd on every host. Then restore the snapshot with `%s restore FILE %s`.", c.Program, c.memberFlag())}}
+		"and stop etcd on every host. Then restore the snapshot with `%s restore FILE --member %s`.",
+		c.Program, shell.Quote(c.memberList(c.restorable())))}}
 }
 
 // removalWarning returns the sentences that must precede the removal of members that may be leftovers, or "".

@@ -37,7 +37,7 @@ func (c cluster) notes(condition Condition) (notes []string) {
 	if condition == Healthy && c.view.revision == 1 {
 		add("The cluster has never accepted a write. If it should have data, it has started on an empty data directory.")
 	}
-	if len(c.members) == 1 && c.members[0].ID != 0 {
+	if len(c.members) == 1 && c.members[0].ID != 0 && len(c.leftovers) == 0 {
 		add("The member list has no other member. If the cluster should have more, run `%s diagnose URL` with their client URLs.", c.Program)
 	}
 	if serving := c.members.in(Serving).voters(); condition == Healthy && len(serving) > 1 && len(c.Hashes) < len(serving) {

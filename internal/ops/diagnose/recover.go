@@ -136,10 +136,10 @@ func (c cluster) restoreSteps(text string) []Step {
 			step.Text += " If other hosts have new addresses too, first set MEMBERS to NAME=PEER-URL for each member, separated by commas."
 		}
 	}
-	steps := []Step{{Text: strings.Join(clients, " "), effect: effect{restores: true}}, step, {
+	steps := slices.Concat([]Step{{Text: strings.Join(clients, " "), effect: effect{restores: true}}}, c.chooseMembers(), []Step{step, {
 		Text:        "If replay stops and prints commands, run the one that recovers the most, and then the script above again.",
 		Alternative: true,
-	}}
+	}})
 	if d := c.Host.Distribution; d != nil {
 		steps = append(steps, Step{Text: fmt.Sprintf("Then restore that file, or one of its own snapshots, with %s:", d.Title)})
 		for paragraph := range strings.SplitSeq(d.Procedure(c.recovered()), "\n\n") {
@@ -163,8 +163,8 @@ func (c cluster) restoreSteps(text string) []Step {
 		})
 	}
 	if len(c.members) > 1 || c.view.partial {
-		steps = append(steps, Step{Text: "Copy the restored file to any other hosts, and run the command that restore prints on each of them. " +
-			"If a host is gone for good or has a new address, first set MEMBERS to NAME=PEER-URL for each member, separated by commas."})
+		steps = append(steps, Step{Text: "Copy the restored file to the hosts of any other restored members, and run the command that " +
+			"restore prints on each of them."})
 	}
 	return steps
 }
@@ -209,40 +209,6 @@ func (c cluster) archives() string {
 		return ""
 	}
 	return fmt.Sprintf(`$(find . -maxdepth 1 -name '%s')`, strings.Join(patterns, "' -o -name '"))
-}
-
-// memberFlag returns restore's --member as words for the shell. A backup may have an outdated member list, and etcd 3.5 may not have stored
-// all names. A member whose name is unknown can join later.
-func (c cluster) memberFlag() string {
-	if c.view.partial {
-		return `${MEMBERS:+--member "$MEMBERS"}`
-	}
-	var pairs []string
-	for _, m := range c.members.where(func(m Member) bool { return m.Local || !m.unlisted }) {
-		name := m.Name
-		if m.nameless && !m.is(Lost) {
-			name = cmp.Or(c.configuredName(m), name)
-		}
-		if m.Local {
-			name = cmp.Or(c.Host.Name, name)
-			m.PeerURLs = c.ownPeerURLs()
-		} else if urls := c.newPeerURLs(m); urls != nil {
-			m.PeerURLs = urls
-		}
-		for _, url := range m.PeerURLs {
-			if name != m.ID.String() {
-				pairs = append(pairs, name+"="+url)
-			}
-		}
-	}
-	list := shell.Quote(commas(pairs))
-	if len(c.members) == 1 {
-		return "--member " + list
-	}
-	if list != commas(pairs) { // quotes have no meaning inside the expansion
-		list = "$(printf %s " + list + ")"
-	}
-	return `--member "${MEMBERS:-` + list + `}"`
 }
 
 // restore returns the command that restores this host's member. Its arguments are words for the shell.
