@@ -38,7 +38,7 @@ func (c cluster) replaceFromHere(m Member) []Step {
 		refusal: m.Name + " cannot be added from here yet.",
 		effect:  e,
 	}, script, {
-		Text:   "Then " + c.howToStart(m, e.removes) + " Run diagnose again when it has started.",
+		Text:   "Then " + c.howToStart(m, e.removes) + c.versionHint(m) + " Run diagnose again when it has started.",
 		effect: e,
 	}}
 	for i := range steps {

@@ -174,7 +174,7 @@ func (c cluster) join(local Member) []Step {
 		step.Text = c.stopByHand()
 		return append(steps, step, c.again())
 	}
-	step.Text = c.describeJoin(local, j)
+	step.Text = c.describeJoin(local, j) + c.versionHint(local)
 	edit := h.Commands.Join(j.initialCluster)
 	step.commands = slices.Concat([]string{repeatFunction}, c.mark(j.role), h.Commands.Stop, edit, c.moveAside(), c.removeCommands(j.removes))
 	if j.adds {

@@ -45,7 +45,8 @@ type effect struct {
 // vet returns the steps up to the first one that breaks a rule, followed by what the user must find out or decide instead.
 func (c cluster) vet(proposed []Step) (steps []Step) {
 	rules := []func(effect) []Step{
-		c.requireLogin, c.requireRealMembers, c.requireHistory, c.requireQuorum, c.requireSource, c.requireAllMembers, c.requireData,
+		c.requireLogin, c.requireRealMembers, c.requireHistory, c.requireQuorum, c.requireSource, c.requireVersion, c.requireAllMembers,
+		c.requireData,
 	}
 	var warned string
 	for _, step := range proposed {

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"golang.org/x/mod/semver"
+
 	"github.com/etcd-drill/etcd-drill/internal/etcdfile/memberfiles"
 )
 
@@ -39,4 +41,42 @@ func (c cluster) startOldBuild(blamesData Step) []Step {
 	start := c.start("start", fmt.Sprintf("%s If you have upgraded it, install the previous build of %s again. Then start it.", cause, old))
 	blamesData.Text = fmt.Sprintf("Only if %s fails too, and its log%s blames its data:", old, c.logCommand())
 	return slices.Concat([]Step{start}, c.alarmSteps(), []Step{blamesData, c.again()})
+}
+
+// versionToJoin returns the oldest minor version among the other healthy members, or "". The cluster version rises to it once the newcomer's
+// old entry has been removed, and an older etcd cannot join (isCompatibleWithVers in etcd's server/etcdserver/cluster_util.go).
+func (c cluster) versionToJoin(newcomer Member) (oldest string) {
+	for _, m := range c.members.without(newcomer).in(Serving) {
+		minor := strings.TrimPrefix(semver.MajorMinor("v"+m.response.Status.Version), "v")
+		if minor != "" && (oldest == "" || memberfiles.IsBefore(minor, oldest)) {
+			oldest = minor
+		}
+	}
+	return oldest
+}
+
+// installedVersion returns the etcd version on a member's host, or "".
+func (c cluster) installedVersion(m Member) string {
+	if m.Local {
+		return cmp.Or(c.Host.Version, m.response.Status.Version)
+	}
+	return m.response.Status.Version
+}
+
+// requireVersion keeps a member from being replaced by an etcd that is too old to join.
+func (c cluster) requireVersion(e effect) []Step {
+	installed, needed := c.installedVersion(e.newcomer), c.versionToJoin(e.newcomer)
+	if needed == "" || !memberfiles.IsBefore(installed, needed) {
+		return nil
+	}
+	return []Step{{Text: fmt.Sprintf("%s could not join, because its host has etcd %s, and the other members run etcd %s. Install etcd "+
+		"%[3]s there first. Any data that the member still has may then be usable.", e.newcomer.Name, installed, needed)}, c.again()}
+}
+
+// versionHint returns the sentence that replaces requireVersion if the version on a member's host is unknown, or "".
+func (c cluster) versionHint(newcomer Member) string {
+	if needed := c.versionToJoin(newcomer); needed != "" && c.installedVersion(newcomer) == "" {
+		return fmt.Sprintf(" It can join only with etcd %s or later.", needed)
+	}
+	return ""
 }

@@ -51,3 +51,22 @@ func TestFailedUpgradeLeadsToTheOldBuild(t *testing.T) {
 		}
 	}
 }
+
+func TestOldBuildIsNotReplaced(t *testing.T) {
+	for _, c := range []struct{ installed, third, want string }{
+		{"3.5.37", "3.6.8", "Install etcd 3.6"},
+		{"3.5.37", "3.5.37", "member add"}, // a rolling upgrade
+		{"3.6.0", "3.6.8", "member add"},
+		{"", "3.6.8", "only with etcd 3.6 or later"},
+	} {
+		f := newFacts()
+		f.run(true, nil, 2)
+		f.run(true, func(r *probe.Response) { r.Status.Version = c.third }, 3)
+		f.Lost = []string{"m1"}
+		f.Host.Version = c.installed
+		d := Decide(*f)
+		if stepWith(d, c.want) < 0 || stepWith(d, "Install etcd") >= 0 && stepWith(d, "member remove") >= 0 {
+			t.Errorf("%+v: got %+v", c, d.Steps)
+		}
+	}
+}
