@@ -12,8 +12,8 @@ func (c cluster) restorable() members {
 	return c.members.where(func(m Member) bool { return m.Local || !m.unlisted })
 }
 
-// omitted returns the members that a restore leaves out by default. --lost does not say whether a host still exists, so the restored cluster
-// must reach quorum without the hosts of which there is no sign.
+// omitted returns the members that a restore leaves out by default. --lost does not say whether a host still exists, so the restored
+// cluster must reach quorum without the hosts of which there is no sign.
 func (c cluster) omitted() members {
 	all := c.restorable()
 	unseen := all.remote().in(Lost).where(func(m Member) bool { return !c.hasArchiveOf(m) && c.newPeerURLs(m) == nil })

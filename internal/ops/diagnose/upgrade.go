@@ -43,8 +43,8 @@ func (c cluster) startOldBuild(blamesData Step) []Step {
 	return slices.Concat([]Step{start}, c.alarmSteps(), []Step{blamesData, c.again()})
 }
 
-// versionToJoin returns the oldest minor version among the other healthy members, or "". The cluster version rises to it once the newcomer's
-// old entry has been removed, and an older etcd cannot join (isCompatibleWithVers in etcd's server/etcdserver/cluster_util.go).
+// versionToJoin returns the oldest minor version among the other healthy members, or "". The cluster version rises to it once the
+// newcomer's old entry has been removed, and an older etcd cannot join (isCompatibleWithVers in etcd's server/etcdserver/cluster_util.go).
 func (c cluster) versionToJoin(newcomer Member) (oldest string) {
 	for _, m := range c.members.without(newcomer).in(Serving) {
 		minor := strings.TrimPrefix(semver.MajorMinor("v"+m.response.Status.Version), "v")
