@@ -95,7 +95,7 @@ func upgradedWithLeftovers(t *testing.T) *liveCluster {
 func forcedOn3521(t *testing.T) *liveCluster {
 	c := startCluster(t, 3, "3.5.21")
 	first := c.members[0]
-	c.etcdctl("3", "del", "/missing") // the forced cluster overwrites this entry
+	c.etcdctl("3", "del", "/missing")                                           // the forced cluster overwrites this entry
 	c.etcdctl("3", "snapshot", "save", filepath.Join(t.TempDir(), "unused.db")) // commits the database
 	for _, m := range c.members {
 		check(t, m.process.Process.Kill())
