@@ -7,6 +7,25 @@ const divergenceRemedy = "Save a snapshot of every member and decide which data 
 	"incorrect data, one at a time. Remove it with etcdctl member remove, delete its data directory, add it again with " +
 	"etcdctl member add, and start it with --initial-cluster-state=existing."
 
+// Revisions holds two readings of a member's revision. They compare members that are never seen at the same Raft index, as under steady
+// writes, or if each password login adds a Raft entry.
+type Revisions struct {
+	// Earlier is a revision that the member has reported.
+	Earlier int64 `json:"earlier"`
+	// Later is the revision of a linearizable read that started after every member had reported Earlier; 0 if unknown.
+	Later int64  `json:"later,omitempty"`
+	Fault string `json:"fault,omitempty"` // the reason why Later is missing
+}
+
+// IsBehind reports whether the member has applied all Raft entries that the other had applied, but has created fewer revisions.
+func (r Revisions) IsBehind(other Revisions) bool { return r.Later > 0 && r.Later < other.Earlier }
+
+// Compare reports whether the readings show if two members have the same revision, and whether they are free of contradictions.
+func (r Revisions) Compare(other Revisions) (canCompare, equal bool) {
+	differs := r.IsBehind(other) || other.IsBehind(r)
+	return differs || r.Later > 0 && other.Later > 0, !differs
+}
+
 // MemberHash describes the data of one member of a running cluster: its HashKV at the restore point of a snapshot of that cluster, and its
 // revision at a Raft index.
 type MemberHash struct {
@@ -19,6 +38,8 @@ type MemberHash struct {
 	// Applied is the Raft index that the member had applied when it was at Revision; 0 if unknown.
 	Applied  uint64 `json:"applied,omitempty"`
 	Revision int64  `json:"revision,omitempty"`
+	// Revisions is zero before format 10, and if the member is the only voting member that has responded.
+	Revisions Revisions `json:"revisions,omitzero"`
 	// Apart is set if the member belongs to a separate cluster that has the same cluster ID as the other members. Only earlier releases
 	// recorded it. It is still read so that their stored runs keep their verdicts.
 	Apart bool `json:"apart,omitempty"`
@@ -30,14 +51,39 @@ func (h MemberHash) hasSameHashRange(other MemberHash) bool {
 	return h.Fault == "" && other.Fault == "" && sameCompactRevision(h.From, other.From)
 }
 
-// compare compares the data of two members. They are comparable if they have applied the same Raft index, in which case their revisions
-// must be equal, or if their hashes cover the same revisions, in which case the hashes must be equal.
+// compareRevisions compares the revisions of two members, either at the same Raft index or by their Revisions.
+func (h MemberHash) compareRevisions(other MemberHash) (canCompare, equal bool) {
+	canCompare, equal = h.Revisions.Compare(other.Revisions)
+	if h.Applied > 0 && h.Applied == other.Applied {
+		return true, equal && h.Revision == other.Revision
+	}
+	return canCompare, equal
+}
+
+// compare compares the data of two members by their revisions, and by their hashes if those cover the same revisions.
 func (h MemberHash) compare(other MemberHash) (canCompare, equal bool) {
-	sameIndex := h.Applied > 0 && h.Applied == other.Applied
-	sameRange := h.hasSameHashRange(other)
-	revisionDiffers := sameIndex && h.Revision != other.Revision
-	hashDiffers := sameRange && h.HashKV != other.HashKV
-	return sameIndex || sameRange, !revisionDiffers && !hashDiffers
+	canCompare, equal = h.compareRevisions(other)
+	if h.hasSameHashRange(other) {
+		return true, equal && h.HashKV == other.HashKV
+	}
+	return canCompare, equal
+}
+
+// UncomparedRevisions describes each member whose revision should have been compared with another member's, but could not be. Equal hashes
+// cannot replace that comparison, because they do not cover the writes that a member has missed at the end of its history.
+func UncomparedRevisions(members []MemberHash) (problems []string) {
+	for i, member := range members {
+		isCompared := member.Revisions.Fault == ""
+		for k, other := range members {
+			canCompare, _ := member.compareRevisions(other)
+			isCompared = isCompared || canCompare && k != i
+		}
+		if !isCompared {
+			problems = append(problems, fmt.Sprintf("the revision of member %s was not compared with the other members' (%s)",
+				member.Member, member.Revisions.Fault))
+		}
+	}
+	return problems
 }
 
 // findDivergence returns the largest group of members with equal data, and the members that differ from it. Members that cannot be compared
@@ -135,6 +181,9 @@ func (j *judge) runningClusterClaim() Claim {
 		case j.ev.Source != nil && !sameCompactRevision(member.From, j.ev.Source.HashFrom):
 			text += fmt.Sprintf("; %s has a different compact revision (%d), so its HashKV cannot be compared", member.Member, member.From)
 		}
+	}
+	for _, problem := range UncomparedRevisions(j.ev.Living) {
+		text += "; " + problem
 	}
 	claim := j.findings.claim(CheckRunningCluster, text)
 	if claim.State == Disproved || j.matchingHashes > 0 {

@@ -8,6 +8,9 @@ func TestRunningClusterDivergence(t *testing.T) {
 		return MemberHash{Member: member, Fault: "future revision", Applied: index, Revision: revision}
 	}
 	busy := func(member string, hash uint32) MemberHash { return MemberHash{Member: member, HashKV: hash} }
+	read := func(member string, earlier, later int64) MemberHash {
+		return MemberHash{Member: member, HashKV: 77, Revisions: Revisions{Earlier: earlier, Later: later}}
+	}
 	for name, c := range map[string]struct {
 		living []MemberHash
 		want   string
@@ -19,10 +22,13 @@ func TestRunningClusterDivergence(t *testing.T) {
 		"one of two differs": {[]MemberHash{quiet("a", 50), quiet("b", 40)}, "member b differs from a"},
 		"two of five differ": {[]MemberHash{busy("a", 1), busy("b", 77), busy("c", 77), busy("d", 2), busy("e", 77)},
 			"members a and d differ from b, c and e"},
-		"one is unreadable":  {[]MemberHash{{Member: "a", Fault: "no answer"}, quiet("b", 50), quiet("c", 40)}, "member c differs from b"},
-		"later Raft index":   {[]MemberHash{quiet("a", 50), {Member: "b", Fault: "x", Applied: index + 1, Revision: 51}}, none},
-		"compaction differs": {[]MemberHash{busy("a", 77), {Member: "b", HashKV: 78, From: 20}}, none},
-		"writes in progress": {[]MemberHash{{Member: "a", Fault: "x", Revision: 50}, {Member: "b", Fault: "x", Revision: 51}}, none},
+		"one is unreadable":        {[]MemberHash{{Member: "a", Fault: "no answer"}, quiet("b", 50), quiet("c", 40)}, "member c differs from b"},
+		"later Raft index":         {[]MemberHash{quiet("a", 50), {Member: "b", Fault: "x", Applied: index + 1, Revision: 51}}, none},
+		"compaction differs":       {[]MemberHash{busy("a", 77), {Member: "b", HashKV: 78, From: 20}}, none},
+		"stuck, with equal hashes": {[]MemberHash{read("a", 50, 52), read("b", 51, 52), read("c", 40, 40)}, "member c differs from a and b"},
+		"lagging, then caught up":  {[]MemberHash{read("a", 50, 53), read("b", 51, 51), read("c", 40, 52)}, none},
+		"lagging, not readable":    {[]MemberHash{read("a", 50, 53), read("b", 51, 51), read("c", 40, 0)}, none},
+		"writes in progress":       {[]MemberHash{{Member: "a", Fault: "x", Revision: 50}, {Member: "b", Fault: "x", Revision: 51}}, none},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := backupOnly(newWorld(seeded(3), ordinary))

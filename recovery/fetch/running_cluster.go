@@ -165,6 +165,23 @@ func (l Living) readStatus(ctx context.Context, endpoint string) (MemberStatus, 
 	return member, nil
 }
 
+// CurrentRevision returns the revision of a linearizable read from a voting member. The read needs quorum, and the member serves it only
+// after it has applied every entry that was committed before the request (Range in etcd's server/etcdserver/v3_server.go).
+func (l Living) CurrentRevision(ctx context.Context, member MemberStatus) (int64, error) {
+	client, err := l.dial(ctx, member)
+	if err != nil {
+		return 0, l.diagnose(ctx, member.Endpoint, err)
+	}
+	defer client.Close() //nolint:errcheck // the client only reads
+	readCtx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	response, err := client.Get(clientv3.WithRequireLeader(readCtx), "\x00", clientv3.WithCountOnly())
+	if err != nil {
+		return 0, fmt.Errorf("linearizable read: %w", AskForRoot(err))
+	}
+	return response.Header.Revision, nil
+}
+
 // Save streams a snapshot from the given member to a new file, like the function Save. It fails if a different member responds at the
 // member's endpoint.
 func (l Living) Save(ctx context.Context, from MemberStatus, path string, opts ...Option) error {

@@ -25,6 +25,8 @@ type Cluster struct {
 	Members []fetch.MemberStatus // the specified members, and the others in the member list
 	From    fetch.MemberStatus   // the member to read
 	hashes  map[identity.MemberID]uint32
+	// revisions is nil unless several voting members have responded.
+	revisions map[identity.MemberID]verify.Revisions
 	// lacksQuorum is set if Choose found voting members, but none that serves a linearizable read.
 	lacksQuorum bool
 }
@@ -56,7 +58,25 @@ func chooseAmong(ctx context.Context, target fetch.Living, members []fetch.Membe
 	}
 	c := &Cluster{Living: target, Members: members, From: from, hashes: map[identity.MemberID]uint32{}}
 	c.lacksQuorum = c.HasVoter() && !c.provesQuorum(ctx)
+	voters := slices.DeleteFunc(slices.Clone(members), func(m fetch.MemberStatus) bool { return !isRespondingVoter(m) || isShared(m) })
+	c.revisions = probe.ReadRevisions(ctx, voters, c.currentRevision)
 	return c, nil
+}
+
+// currentRevision is CurrentRevision, but does not wait for a read that is known to fail.
+func (c *Cluster) currentRevision(ctx context.Context, m fetch.MemberStatus) (int64, error) {
+	if c.lacksQuorum {
+		return 0, errors.New("the cluster has no quorum")
+	}
+	return c.CurrentRevision(ctx, m)
+}
+
+// isStale reports whether a snapshot at the given revision may lack writes because the chosen member has not caught up with a member that
+// has quorum.
+func (c *Cluster) isStale(revision int64) bool {
+	return c.revisions[c.From.Member].Fault != "" && slices.ContainsFunc(c.Members, func(m fetch.MemberStatus) bool {
+		return c.revisions[m.Member].Later > 0 && m.Revision > revision
+	})
 }
 
 // HasVoter reports whether a voting member has responded. Learners serve neither linearizable reads nor hashes, so without a voting member
@@ -83,11 +103,14 @@ func (c *Cluster) HashesAt(ctx context.Context, revision int64) []verify.MemberH
 	}
 	hashes := []verify.MemberHash{}
 	for _, s := range c.Hashes(ctx, c.Members, revision) {
-		hash := positionOf(s.Member)
+		hash := c.positionOf(s.Member)
 		hash.HashKV = s.HashKV
 		hash.From = s.From
 		hash.Fault = s.Fault
 		hash.Compacted = s.Compacted
+		if s.Member.Member == c.From.Member && c.isStale(revision) { // its hash only shows that the snapshot is as stale as the member
+			hash.Fault = "it is behind the other members and has not caught up, so its snapshot lacks writes"
+		}
 		hashes = append(hashes, hash)
 		c.hashes[s.Member.Member] = s.HashKV
 	}
@@ -95,8 +118,11 @@ func (c *Cluster) HashesAt(ctx context.Context, revision int64) []verify.MemberH
 }
 
 // positionOf returns a member's Raft index and revision, without a HashKV.
-func positionOf(m fetch.MemberStatus) verify.MemberHash {
+func (c *Cluster) positionOf(m fetch.MemberStatus) verify.MemberHash {
 	position := verify.MemberHash{Member: cmp.Or(m.Name, m.Endpoint), Fault: "its hash was not requested"}
+	if m.Fault == "" {
+		position.Revisions = c.revisions[m.Member]
+	}
 	if m.Settled {
 		position.Applied = m.Applied
 		position.Revision = m.Revision
@@ -104,13 +130,12 @@ func positionOf(m fetch.MemberStatus) verify.MemberHash {
 	return position
 }
 
-// findDivergence returns a finding if the members hold different data.
-func (c *Cluster) findDivergence() (f verify.Finding, found bool) {
-	var hashes []verify.MemberHash
+// positions returns positionOf for every member.
+func (c *Cluster) positions() (positions []verify.MemberHash) {
 	for _, member := range c.Members {
-		hashes = append(hashes, positionOf(member))
+		positions = append(positions, c.positionOf(member))
 	}
-	return verify.CompareRunning(hashes)
+	return positions
 }
 
 // Inconsistency returns an incident if the members hold different data, or if runErr shows that they form separate clusters. The cluster
@@ -122,7 +147,7 @@ func (c *Cluster) Inconsistency(runErr error) (incident verify.Incident, found b
 		finding = verify.SeparateClusters(separate.Names())
 		found = true
 	} else if c != nil {
-		finding, found = c.findDivergence()
+		finding, found = verify.CompareRunning(c.positions())
 	}
 	if !found {
 		return verify.Incident{}, false
@@ -182,6 +207,11 @@ func (c *Cluster) Warnings() (warnings []string) {
 			warnings = append(warnings, fmt.Sprintf("member %s of the running cluster was not compared: %s", name, m.Fault))
 		}
 	}
+	if c.IsShared() && len(warnings) == 0 {
+		warnings = append(warnings, "the members of the running cluster were not compared, because "+c.From.Endpoint+
+			" is a proxy or a load balancer. Specify the members' own client URLs")
+	}
+	warnings = append(warnings, verify.UncomparedRevisions(c.positions())...)
 	if !c.HasVoter() {
 		warnings = append(warnings, c.From.Endpoint+" is a learner, which may be behind and cannot be compared with the voting members. "+
 			"Specify the client URL of a voting member")
@@ -198,7 +228,7 @@ func (c *Cluster) ComparisonWarnings() (warnings []string) {
 	if reason := c.whyUnwritable(); reason != "" {
 		warnings = append(warnings, reason)
 	}
-	if f, found := c.findDivergence(); found {
+	if f, found := verify.CompareRunning(c.positions()); found {
 		warnings = append(warnings, f.Text)
 	}
 	return append(warnings, c.Warnings()...)
@@ -213,4 +243,17 @@ func (c *Cluster) RevisionsAfter(revision int64) int64 {
 		}
 	}
 	return max(highest-revision, 0)
+}
+
+// Versions returns the etcd version of each member that has responded.
+func (c *Cluster) Versions() (versions []string) {
+	if c == nil {
+		return nil
+	}
+	for _, m := range c.Members {
+		if m.Fault == "" {
+			versions = append(versions, m.Version)
+		}
+	}
+	return versions
 }

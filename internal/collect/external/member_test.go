@@ -22,6 +22,7 @@ type member struct {
 	leader  uint64
 	errors  []string
 	learner bool
+	readErr error    // the response to a read
 	links   []uint64 // IDs of the connected peers; nil if the member serves no metrics
 }
 
@@ -41,7 +42,7 @@ func (m member) Status(context.Context, *pb.StatusRequest) (*pb.StatusResponse, 
 }
 
 func (m member) Range(context.Context, *pb.RangeRequest) (*pb.RangeResponse, error) {
-	return &pb.RangeResponse{Header: m.header}, nil
+	return &pb.RangeResponse{Header: m.header}, m.readErr
 }
 
 // serve starts the fake member and returns its URL.

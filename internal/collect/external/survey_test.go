@@ -72,7 +72,7 @@ func TestSurveyIncludesAdvertisedMembers(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if f, found := running.findDivergence(); !found || !strings.Contains(f.Text, "c differs from a and b") {
+	if f, found := verify.CompareRunning(running.positions()); !found || !strings.Contains(f.Text, "c differs from a and b") {
 		t.Errorf("got finding %+v, want one that singles out c", f)
 	}
 }
@@ -182,5 +182,26 @@ func TestMembersThatShareANameGetUniqueNames(t *testing.T) {
 	}
 	if want := []string{"default-a", "default-b", "m3"}; !slices.Equal(names, want) {
 		t.Errorf("got names %q, want %q", names, want)
+	}
+}
+
+func TestRevisionsAreComparedAtDifferentRaftIndexes(t *testing.T) {
+	for _, servesReads := range []bool{true, false} {
+		_, urls := cluster(t, 9, []int64{17, 20, 20}, func(m *member) {
+			m.applied += m.header.MemberId // each login adds an entry
+			if m.header.MemberId == 1 && !servesReads {
+				m.readErr = errors.New("not applying")
+			}
+		})
+		c, err := Choose(t.Context(), fetch.Living{Endpoints: urls[:1]})
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, isInconsistent := c.Inconsistency(nil)
+		isNamed := strings.Contains(strings.Join(c.Warnings(), "\n"), "revision of member a was not compared")
+		isStale := strings.Contains(c.HashesAt(t.Context(), 17)[0].Fault, "lacks writes")
+		if isInconsistent != servesReads || isNamed == servesReads || isStale == servesReads {
+			t.Errorf("serves reads: %t; got inconsistent %t, stale %t and the warnings %q", servesReads, isInconsistent, isStale, c.Warnings())
+		}
 	}
 }

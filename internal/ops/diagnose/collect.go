@@ -11,6 +11,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/ops/datadir"
 	"github.com/etcd-drill/etcd-drill/internal/ops/node"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
 	"github.com/etcd-drill/etcd-drill/recovery/fetch"
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
@@ -67,7 +68,10 @@ func Run(ctx context.Context, o Options) Diagnosis {
 	}
 	if !o.SkipHashes {
 		c := facts.cluster()
+		var reads sync.WaitGroup
+		reads.Go(func() { facts.Revisions = readRevisions(ctx, o, c) })
 		facts.Hashes = readHashes(ctx, o, c)
+		reads.Wait()
 		if c.Host != nil {
 			facts.Host.Data.Holds.Forked, facts.Host.Data.Holds.SharedWith = c.compareHistory(ctx, o)
 		}
@@ -210,6 +214,25 @@ func (c cluster) mayBeTemporary() bool {
 	return isElecting || isStarting || len(c.members.in(Silent, Hung, Unreachable, Ahead)) > 0
 }
 
+// connection returns the credentials for a client URL.
+func (o Options) connection(clientURL string) fetch.Living {
+	if slices.Contains(o.URLs, clientURL) {
+		return fetch.Living{TLS: o.Credentials.Client, Login: o.Credentials.Login}
+	}
+	return fetch.Living{TLS: o.Credentials.Client, Login: o.Credentials.LoginFor(clientURL)}
+}
+
+// readRevisions returns the value of Facts.Revisions.
+func readRevisions(ctx context.Context, o Options, c cluster) map[identity.MemberID]verify.Revisions {
+	var voters []fetch.MemberStatus
+	for _, m := range c.members.in(Serving).where(Member.responds).voters() {
+		voters = append(voters, m.response.Status)
+	}
+	return probe.ReadRevisions(ctx, voters, func(ctx context.Context, m fetch.MemberStatus) (int64, error) {
+		return o.connection(m.Endpoint).CurrentRevision(ctx, m)
+	})
+}
+
 // readHashes returns the hashes of the members that can be compared. A difference must show twice, so that a concurrent compaction
 // cannot cause it.
 func readHashes(ctx context.Context, o Options, c cluster) (hashes map[identity.MemberID]uint32) {
@@ -228,11 +251,9 @@ func readHashes(ctx context.Context, o Options, c cluster) (hashes map[identity.
 		said := make([]fetch.Said, len(list))
 		var wg sync.WaitGroup
 		for i, m := range list {
-			target := fetch.Living{TLS: o.Credentials.Client, Login: o.Credentials.LoginFor(m.ClientURL)}
-			if slices.Contains(o.URLs, m.ClientURL) {
-				target.Login = o.Credentials.Login
-			}
-			wg.Go(func() { said[i] = target.Hashes(ctx, []fetch.MemberStatus{m.response.Status}, revision)[0] })
+			wg.Go(func() {
+				said[i] = o.connection(m.ClientURL).Hashes(ctx, []fetch.MemberStatus{m.response.Status}, revision)[0]
+			})
 		}
 		wg.Wait()
 		hashes = comparableHashes(said)

@@ -9,6 +9,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/ops/datadir"
 	"github.com/etcd-drill/etcd-drill/internal/ops/node"
 	"github.com/etcd-drill/etcd-drill/internal/sys/metrics"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
 // Facts is everything that a diagnosis is based on.
@@ -18,6 +19,8 @@ type Facts struct {
 	Responses map[string]probe.Response
 	// Hashes holds the members' hashes of one revision range, by member ID. It lacks the members that could not be compared.
 	Hashes map[identity.MemberID]uint32
+	// Revisions holds the readings of the voting members that have quorum, by member ID.
+	Revisions map[identity.MemberID]verify.Revisions
 	// LaterHistories holds a second reading of the counters of the members that have had slow syncs, by client URL.
 	LaterHistories map[string]metrics.History
 	// Host is nil if there is no member on this host.

@@ -8,9 +8,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/internal/collect/probe"
 	"github.com/etcd-drill/etcd-drill/internal/ops/datadir"
 	"github.com/etcd-drill/etcd-drill/internal/ops/node"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
 func TestFilesOfARunningMember(t *testing.T) {
@@ -53,6 +55,15 @@ func TestEqualIDsProveNothing(t *testing.T) {
 			r.Status.Settled = true
 		}
 	}
+	readAs := func(m1, m2, m3 int64) func(*Facts) {
+		return func(f *Facts) {
+			f.run(true, nil, 1, 2, 3)
+			f.Hashes = map[identity.MemberID]uint32{1: 7, 2: 7, 3: 7}
+			f.Revisions = map[identity.MemberID]verify.Revisions{
+				1: {Earlier: m1, Later: m1}, 2: {Earlier: m2, Later: m3}, 3: {Earlier: m2, Later: m3},
+			}
+		}
+	}
 	expectDiagnoses(t, map[string]outage{
 		"files that were restored with the cluster's token": {
 			func(f *Facts) { f.run(true, nil, 2, 3); f.Host.Data.IsPristine = true }, MemberLost, "Replace m1", "Start it",
@@ -67,6 +78,12 @@ func TestEqualIDsProveNothing(t *testing.T) {
 		"more revisions from the same entries": {
 			func(f *Facts) { f.run(true, settledAt(90), 2, 3); f.run(true, settledAt(100), 1) }, Inconsistent, "snapshot save", "member.old",
 		},
+		"stuck, and never at the same entry": {readAs(90, 100, 101), MemberLost, "m1 is corrupt", ""},
+		"ahead, and never at the same entry": {readAs(100, 90, 90), Inconsistent, "snapshot save", "member.old"},
+		"a revision that could not be read": {func(f *Facts) {
+			readAs(100, 100, 100)(f)
+			f.Revisions[2] = verify.Revisions{Earlier: 100, Fault: "timeout"}
+		}, Healthy, "skipped: m2)", ""},
 		"the same revision": {func(f *Facts) { f.run(true, settledAt(100), 1, 2, 3) }, Healthy, "healthy", ""},
 	})
 }

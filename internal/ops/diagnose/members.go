@@ -297,7 +297,8 @@ func (c *cluster) compareData() {
 		}
 		m.State = Corrupt
 		m.Detail = "its data differs from the majority's"
-		if m.response.Status.Settled && !others.has(func(other Member) bool { return other.Revision >= m.Revision }) {
+		hasHighestRevision := m.response.Status.Settled && !others.has(func(other Member) bool { return other.Revision >= m.Revision })
+		if hasHighestRevision || !others.has(func(other Member) bool { return !c.isBehind(other, *m) }) {
 			m.State = Ahead
 		}
 	}
@@ -306,11 +307,30 @@ func (c *cluster) compareData() {
 // differ reports whether two members are known to have different data. A hash covers only the revisions that both have, so it cannot show
 // that one of them has made fewer revisions from the same Raft entries, as after a restore that has reached only some members.
 func (c cluster) differ(a, b Member) bool {
-	return c.hasHashes(a, b) && c.Hashes[a.ID] != c.Hashes[b.ID] ||
+	return c.hasHashes(a, b) && c.Hashes[a.ID] != c.Hashes[b.ID] || c.isBehind(a, b) || c.isBehind(b, a) ||
 		isAtSameEntry(a, b) && a.response.Status.Revision != b.response.Status.Revision
 }
 
-func (c cluster) canCompare(a, b Member) bool { return c.hasHashes(a, b) || isAtSameEntry(a, b) }
+func (c cluster) isBehind(a, b Member) bool { return c.Revisions[a.ID].IsBehind(c.Revisions[b.ID]) }
+
+func (c cluster) canCompare(a, b Member) bool {
+	hasRevisions, _ := c.Revisions[a.ID].Compare(c.Revisions[b.ID])
+	return hasRevisions || c.hasHashes(a, b) || isAtSameEntry(a, b)
+}
+
+// uncompared returns the voting members with quorum whose hash or revision was not compared with that of another member.
+func (c cluster) uncompared() (names []string) {
+	serving := c.members.in(Serving).voters()
+	for _, m := range serving {
+		isCompared := func(other Member) bool {
+			return other.ID != m.ID && c.hasHashes(m, other) && (c.Revisions[m.ID].Fault == "" || isAtSameEntry(m, other))
+		}
+		if len(serving) > 1 && !serving.has(isCompared) {
+			names = append(names, m.Name)
+		}
+	}
+	return names
+}
 
 func (c cluster) hasHashes(a, b Member) bool {
 	_, hasA := c.Hashes[a.ID]
