@@ -123,7 +123,7 @@ func (s *State) recordNotServing(ctx context.Context, reason error, verifyData V
 			return nil
 		}
 	}
-	return s.Conclude(rec.notServingIncident(ctx, reason))
+	return s.Conclude(rec.notServingIncident(ctx, reason, s.Drill.spec.QuotaBytes()))
 }
 
 // Record adds an incident to the stored evidence and updates the verdict.
