@@ -35,6 +35,7 @@ func TestCheckNamesWhatBreaksAnUpgrade(t *testing.T) {
 		dir, _ := brokenDataDir(t, name)
 		output := requireExit(t, userCommand(t, "check", dir, "--runtime", "process", "--etcd", "3.7", "--members", "1"), want.code)
 		NewWithT(t).Expect(output).To(And(ContainSubstring(want.text), ContainSubstring("not an upgrade in place")))
+		NewWithT(t).Expect(strings.Contains(output, "3.6.3")).To(Equal(name == "v2-data"), output)
 	}
 }
 

@@ -84,7 +84,8 @@ func (f *Files) v2Obstacles() []Obstacle {
 			Kind:    V2Data,
 			Problem: "the data directory has " + strings.Join(found, " and ") + ", on which etcd 3.6 refuses to start",
 			Cure: "Move the clients and any data that they need to the v3 API. On etcd 3.5 with --enable-v2, delete the v2 data with " +
-				english.WordSeries(deletions, "and") + " in etcdctl 3.5, with ETCDCTL_API=2. Then " + takeRaftSnapshot,
+				english.WordSeries(deletions, "and") + " in etcdctl 3.5, with ETCDCTL_API=2. Then " + takeRaftSnapshot +
+				". Upgrade to 3.6.3 or later, because earlier releases also refuse the empty v2 directories that remain (etcd-io/etcd#20370)",
 		}}
 	case content.requests > 0:
 		return []Obstacle{{
