@@ -18,13 +18,14 @@ spec:
   containers:
   - name: etcd
     command: [etcd, --data-dir=/host/data, "--advertise-client-urls=%s"]
-    args: [--trusted-ca-file=/host/ca.pem, --cert-file=/host/root.pem, --key-file=/host/root-key.pem]
+    args: [--trusted-ca-file=/host/ca.pem, --cert-file=/host/root.pem, --key-file=/host/root-key.pem,
+      --experimental-initial-corrupt-check, --experimental-watch-progress-notify-interval=5s, "--election-timeout=$(TIMEOUT)"]
     volumeMounts: [{name: host, mountPath: /host}]
   volumes: [{name: host, hostPath: {path: %q}}]
 `
 
 var _ = Describe("check --local", Label("cli", "etcd"), func() {
-	It("finds the endpoint and certificates in a static pod manifest", func(ctx SpecContext) {
+	It("finds the endpoint, the certificates and the removed flags in a static pod manifest", func(ctx SpecContext) {
 		cluster := startCluster(ctx, drill.Spec{Members: 1, TLS: true})
 		cluster.put(ctx, map[string]string{"/a": "1"})
 		u := processUser()
@@ -34,8 +35,10 @@ var _ = Describe("check --local", Label("cli", "etcd"), func() {
 		Expect(os.Mkdir(manifests, 0o700)).To(Succeed())
 		u.put("manifests/etcd.yaml", fmt.Appendf(nil, localManifest, cluster.endpoints(ctx)[0], u.home))
 
-		p := u.run("check", "--local", "--manifest-dir", manifests)
+		p := u.run("check", "--local", "--manifest-dir", manifests, "--etcd", "3.7")
 		p.expectExit(ctx, 0)
+		Expect(p.report().Backup.Warnings).To(ContainElement(ContainSubstring(
+			"does not have --experimental-initial-corrupt-check or --experimental-watch-progress-notify-interval.")))
 		Expect(p.report().Backup.Taken.Member).To(Equal("m1"))
 	})
 

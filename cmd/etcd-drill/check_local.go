@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/etcd-drill/etcd-drill/internal/ops/node"
+	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
@@ -46,6 +47,9 @@ func (c *checkCommand) resolveLocal(ctx context.Context, args []string, flags *p
 	member, err := c.discoverLocal(ctx)
 	if err != nil {
 		return "", err
+	}
+	if member.Startup != nil {
+		c.backup = spec.WithMemberFlags(c.backup, member.Startup.Flags)
 	}
 	if err := c.useCertificates(member.Client, flags); err != nil {
 		return "", err

@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 
@@ -34,13 +35,17 @@ func (h *hostFlags) checkRestoreEtcdFlags(ctx context.Context, etcd, settings st
 // checkFlags asks the embedded etcd about Spec.EtcdFlags, and returns a usage error if the members could not start. A different build can
 // have other flags and accept other words, so its flags are rejected only for a malformed number, duration or Boolean.
 func (b *localBuilds) checkFlags(ctx context.Context, s drill.Spec, isEmbedded bool) error {
+	var invalid []error
 	for setting := range strings.FieldsSeq(s.EtcdFlags) {
 		rejection := b.rejection(ctx, linked.Etcd().Program, setting)
 		isMalformed := strings.HasSuffix(rejection, ": parse error") // see errParse in package flag
 		if rejection != "" && isEmbedded || isMalformed {
 			reason := cmp.Or(scenario.ExplainEtcdFlag(setting), fmt.Errorf("etcd reports: %s", rejection))
-			return usage(fmt.Errorf("invalid --etcd-flag %s: %w", setting, reason))
+			invalid = append(invalid, fmt.Errorf("invalid --etcd-flag %s: %w", setting, reason))
 		}
+	}
+	if len(invalid) > 0 {
+		return usage(errors.Join(invalid...))
 	}
 	if err := spec.CheckRaftTiming(s); err != nil {
 		return usage(fmt.Errorf("invalid --etcd-flag: %w", err))

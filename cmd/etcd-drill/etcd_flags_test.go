@@ -32,6 +32,11 @@ func TestRestoredMembersGetEtcdFlags(t *testing.T) {
 	g := NewWithT(t)
 	g.Expect(run(exitPassed, "bench", "--count", "1", "--etcd-flag", "max-wals=2")).To(ContainSubstring("# etcd flags: max-wals=2"))
 	for _, command := range []string{"check", "bench"} {
-		g.Expect(run(exitNoVerdict, command, "--etcd-flag", "misspelled=1")).To(ContainSubstring("not defined: -misspelled"))
+		g.Expect(run(exitNoVerdict, command, "--etcd-flag", "misspelled=1", "--etcd-flag", "max-wals=2", "--etcd-flag", "removed=1")).To(
+			And(ContainSubstring("not defined: -misspelled"), ContainSubstring("-removed")))
 	}
+	g.Expect(run(exitFailed, "check", "--etcd-flag", "quota-backend-bytes=20000")).To(
+		And(ContainSubstring("ran with quota-backend-bytes=20000"), Not(ContainSubstring("different etcd build"))))
+	g.Expect(run(exitUsage, "check", "--etcd", "3.7", "--etcd-flag", "misspelled=1", "--etcd-flag", "removed=1")).To(
+		And(ContainSubstring("misspelled=1"), ContainSubstring("removed=1")))
 }

@@ -39,17 +39,33 @@ func guideFor(from, to int) guide {
 	return guide{}
 }
 
-// unmetPreconditions describes why etcd does not support an upgrade to the target version while a member runs the given one. A version
+// skipsMinor reports whether a change between two minor versions skips one, which etcd does not support.
+func skipsMinor(from, to int) bool { return to > from+1 }
+
+// OldestUpgradable returns the first release of a version's minor version that etcd can upgrade to the target version, or "" if the patch
+// release does not matter.
+func OldestUpgradable(version, target string) string {
+	if g := guideFor(Minor(version), Minor(target)); g.to > g.from && g.minPatch > 0 {
+		return fmt.Sprintf("3.%d.%d", g.from, g.minPatch)
+	}
+	return ""
+}
+
+// UnmetPreconditions describes why etcd does not support an upgrade to the target version while a member runs the given one. A version
 // without a patch number stands for the latest release.
-func unmetPreconditions(version, target string, hasAuth bool) (reasons []string) {
+func UnmetPreconditions(version, target string, hasAuth bool) (reasons []string) {
 	if Minor(target) <= Minor(version) {
 		return nil
+	}
+	if from, to := Minor(version), Minor(target); from > 0 && skipsMinor(from, to) {
+		return []string{fmt.Sprintf("etcd does not support an upgrade from 3.%d to 3.%d, because it skips a minor version. "+
+			"Upgrade every member to 3.%d first", from, to, from+1)}
 	}
 	g := guideFor(Minor(version), Minor(target))
 	var patch int
 	if _, err := fmt.Sscanf(version, "3.%d.%d", new(int), &patch); err == nil && patch < g.minPatch {
-		reasons = append(reasons, fmt.Sprintf("etcd does not support an upgrade from %s to 3.%d. Update every member to 3.%d.%d or later "+
-			"first. See %s", version, g.to, g.from, g.minPatch, guidesURL+g.page))
+		reasons = append(reasons, fmt.Sprintf("etcd does not support an upgrade from %s to 3.%d. Update every member to %s or later "+
+			"first. See %s", version, g.to, OldestUpgradable(version, target), guidesURL+g.page))
 	}
 	if hasAuth && g.excludesAuth {
 		reasons = append(reasons, fmt.Sprintf("etcd does not support a rolling upgrade from 3.%d to 3.%d while authentication is enabled. "+

@@ -99,11 +99,11 @@ func (s *State) lacksBuild(m member, verb Verb) string {
 // checkPath returns an error if etcd does not support a member's move between two builds that follow each other.
 func (r *rollout) checkPath(from, to int) error {
 	first, second := min(from, to), max(from, to)
-	switch distance := r.minor(second) - r.minor(first); {
-	case distance < 0:
+	switch {
+	case r.minor(second) < r.minor(first):
 		return fmt.Errorf("%s is older than %s, which precedes it. List the builds from the oldest to the newest. "+
 			"To rehearse a downgrade, upgrade first", r.builds[second], r.builds[first])
-	case distance > 1:
+	case skipsMinor(r.minor(first), r.minor(second)):
 		return fmt.Errorf("etcd cannot skip a minor version between %s and %s. List a build of 3.%d between them, and add a step for it",
 			r.builds[first], r.builds[second], r.minor(first)+1)
 	}

@@ -21,7 +21,7 @@ func (s *State) RolloutWarnings(step Step, elementary []Step, hasAuth bool) (war
 		case isChanged && step.Verb == Upgrade && s.rollout.builds != nil:
 			target := s.rollout.builds[m.nextBuild(Upgrade)].Version
 			for _, name := range s.Members() {
-				warnings = append(warnings, unmetPreconditions(s.VersionOf(name), target, hasAuth)...)
+				warnings = append(warnings, UnmetPreconditions(s.VersionOf(name), target, hasAuth)...)
 			}
 		case !isChanged && s.isListed(m.name, step.Target) && s.lacksBuild(m, step.Verb) == "":
 			reason, _, _ := strings.Cut(s.unfitToRestart(m), ". ") // without the remedy

@@ -29,6 +29,8 @@ type Startup struct {
 	Source string
 	// Unit is set if Kind is FromUnit.
 	Unit *Unit
+	// Flags lists the flags on etcd's command line, each as NAME=VALUE. etcd parses them even if it has a configuration file.
+	Flags []string
 
 	values  settings          // with host paths
 	origins map[string]string // by flag name, such as "ETCD_NAME in /etc/default/etcd"; missing for a default
@@ -64,6 +66,7 @@ func newStartup(args []word, variables map[string]word, hostPath func(string) (s
 	s.discovery = findDiscovery(flags, variables)
 	s.initialCluster = cmp.Or(flags[flagInitialCluster].text, variables[variableOf(flagInitialCluster)].text)
 	for _, flag := range slices.Sorted(maps.Keys(flags)) {
+		s.Flags = append(s.Flags, flag+"="+flags[flag].text)
 		if flag == flagInitialCluster || flag == flagClusterState {
 			s.joinFlags = append(s.joinFlags, flag)
 		}
@@ -82,7 +85,12 @@ func newStartup(args []word, variables map[string]word, hostPath func(string) (s
 	if err != nil {
 		return nil, err
 	}
-	return startupFromFile(path)
+	fromFile, err := startupFromFile(path)
+	if err != nil {
+		return nil, err
+	}
+	fromFile.Flags = s.Flags
+	return fromFile, nil
 }
 
 // startupFromFile reads etcd's configuration file.

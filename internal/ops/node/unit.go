@@ -115,6 +115,9 @@ func (h host) readUnit(ctx context.Context, p properties) (s *Startup, runsEtcd 
 	if err == nil {
 		s, err = newStartup(c.args, c.variables, u.configPath)
 	}
+	if err == nil && !isEtcd {
+		s.Flags = nil // they may be the wrapper's own
+	}
 	if errors.Is(err, errWrapped) {
 		s = &Startup{values: settings{flagConfigFile: "unknown"}}
 	} else if err != nil {
