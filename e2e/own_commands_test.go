@@ -12,6 +12,8 @@ import (
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
+
+	"github.com/etcd-drill/etcd-drill/internal/report"
 )
 
 var _ = Describe("rehearse with the user's backup and restore commands", func() {
@@ -79,6 +81,11 @@ var _ = Describe("rehearse with the user's backup and restore commands", func() 
 			"save.sh left a process running, but the backup's directory did not change", 30*time.Second, time.Minute),
 	)
 
+	It("warns of a wait for deltas without a command", Label("full"), func(ctx SpecContext) {
+		run := builtin(ctx, processUser(), "deltas.yaml", nil)
+		Expect(run.Out).To(gbytes.Say("no delta was tested"))
+	})
+
 	It("restores the same backup again, although its process has recorded the next cluster", func(ctx SpecContext) {
 		u := processUser()
 		save := script(u, "save.sh", example("save.sh")+`
@@ -94,7 +101,7 @@ touch restored`)
 		run := processUser().runSteps("backup: a; restore: {name: a, bump: 1}; writes: 50; backup: b; restore: {name: b, bump: 1}; "+
 			"restore: {name: a, bump: 1}", append(commands("save.sh", "restore-with-bump.sh"), "--members", "1")...)
 		run.expectExit(ctx, 0)
-		Expect(run.report().Verdict.Hazards).To(BeEmpty())
+		Expect(report.Warnings(run.report())).To(BeEmpty())
 	})
 
 	It("reports the restore point that etcdutl sees, and stops a background process", func(ctx SpecContext) {

@@ -17,6 +17,8 @@ type Run struct {
 	HasAuth bool
 	// HasApplication is set if an application replaces the workload, whose writes are then unknown.
 	HasApplication bool
+	// HasOwnRestore is set if the user's command restores the backups. It may apply deltas, and choose its own bump.
+	HasOwnRestore bool
 	// OmitsRollout is set by a caller that gets the RolloutWarnings from the steps as they run.
 	OmitsRollout bool
 	// Timeout is 0 if it is unknown.
@@ -97,7 +99,8 @@ func (s Scenario) predict(run Run, random *rand.Rand) ([]warning, bool) {
 			if text := HealWarning(step, before, sim.state); text != "" {
 				p.warn(step.Line, "heal", "%s", text)
 			}
-			if step.Restores() && step.Method != recovery.RouteReplay && !run.HasApplication {
+			isPredictable := !run.HasApplication && !run.HasOwnRestore
+			if step.Restores() && step.Method != recovery.RouteReplay && isPredictable {
 				p.checkRestore(step, revisions.since[step.Backup])
 			}
 			if reason := sim.state.certainMiss(step); reason != "" {

@@ -80,6 +80,7 @@ func TestAScenarioThatCanPassGetsNoWarning(t *testing.T) {
 		{"wipe: m1; pause: m2; heal: all", Run{}},
 		{"wipe: m1; cut: [m2, m3]; heal: all", Run{}},
 		{"restart: m1; heal: all", Run{}},
+		{"backup: a; writes: 50; restore: {name: a, bump: 1}", Run{HasOwnRestore: true, MaxLost: new(int64(0))}},
 		{"wipe: quorum; recover: force-new-cluster", Run{}},
 		{"kill: m1; wipe: 1; damage: [m1, m2]", Run{Members: 5}}, // passes if the number selects m2
 		{"backup: a; restore: {name: a, bump: 1B}; restore: {name: a, bump: 2B}", Run{}},

@@ -23,6 +23,9 @@ func (b *namedBackup) noteProcess(ctx context.Context) {
 func (e *engine) awaitDeltas(ctx context.Context) (err error) {
 	startedAt := time.Now()
 	defer func() { e.excludeFromRecovery(time.Since(startedAt)) }()
+	if !e.usesOwnCode() {
+		return e.warn(e.position + ": no delta was tested, because the run has no --backup-command")
+	}
 	lastWrite := startedAt
 	if h := e.history; h.resumeWriters != nil {
 		lastWrite = h.lastWrite

@@ -43,7 +43,7 @@ func save(ctx context.Context, dir string) (err error) {
 			return err
 		}
 	}
-	client, err := clientv3.New(config)
+	client, err := clientv3.New(config) //nolint:forbidigo // a backup tool uses etcd's own client
 	if err != nil {
 		return err
 	}
@@ -119,7 +119,7 @@ func apply(ctx context.Context, dataDir string, revisions []deltas.Revision) err
 	}
 	defer member.Close()
 	<-member.Server.ReadyNotify()
-	client, err := clientv3.New(clientConfig(member.Clients[0].Addr().String()))
+	client, err := clientv3.New(clientConfig(member.Clients[0].Addr().String())) //nolint:forbidigo // as in save
 	if err != nil {
 		return err
 	}
