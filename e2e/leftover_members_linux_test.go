@@ -1,0 +1,122 @@
+package e2e
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+
+	"github.com/etcd-drill/etcd-drill/internal/ops/diagnose"
+	"github.com/etcd-drill/etcd-drill/internal/ops/restore"
+	"github.com/etcd-drill/etcd-drill/recovery/fetch"
+)
+
+// startForcedCluster returns the members a, b and c on etcd 3.5.21. The cluster was forced from a, whose database still lists one of the
+// former members gone1 and gone2. If the database is ahead of the WAL's commit index at the crash, etcd takes the first removal for an
+// entry that it has already applied.
+func startForcedCluster(ctx context.Context) *outage {
+	GinkgoHelper()
+	const version = "3.5.21"
+	former := newOwnCluster(ctx, "http", "a", "gone1", "gone2")
+	for _, n := range former {
+		n.install(ctx, version)
+	}
+	former.start()
+	for _, n := range former {
+		n.write(ctx, "ready") // every member has published its name
+	}
+	client := former[0].client(ctx)
+	must(client.Delete(ctx, "missing"))                                  // the forced cluster overwrites this entry
+	Expect(fetch.Save(ctx, client, tempPath("unused.db"))).To(Succeed()) // commits the database
+	for _, n := range former {
+		n.running.Signal(syscall.SIGKILL)
+	}
+	for _, n := range former {
+		n.kill()
+	}
+
+	o := newOutage(ownCluster{former[0]})
+	a := o.addHost(former[0])
+	a.set("ETCD_FORCE_NEW_CLUSTER=true")
+	a.systemctl("start")
+	a.awaitWrite(ctx)
+	a.set("ETCD_FORCE_NEW_CLUSTER=false")
+	a.upgrade(ctx, version)
+	client = a.client(ctx)
+	for _, n := range newOwnCluster(ctx, "http", "b", "c") {
+		var id uint64
+		Eventually(ctx, func() error {
+			response, err := client.MemberAddAsLearner(ctx, []string{n.peerURL})
+			if err == nil {
+				id = response.Member.ID
+			}
+			return err
+		}).WithPolling(time.Second).Should(Succeed())
+		o.cluster = append(o.cluster, n)
+		n.flags = []string{"--initial-cluster=" + o.cluster.memberList(), "--initial-cluster-state=existing"}
+		n.install(ctx, version)
+		h := o.addHost(n)
+		h.systemctl("start")
+		Eventually(ctx, func() error {
+			_, err := client.MemberPromote(ctx, id)
+			return err
+		}).WithPolling(time.Second).Should(Succeed())
+		h.awaitWrite(ctx)
+	}
+	o.underLoad(ctx, func() {})
+	a.awaitWrite(ctx) // it has applied every acknowledged write
+	return o
+}
+
+var _ = Describe("a leftover member of a forced cluster", Label("cli", "etcd"), func() {
+	It("is omitted by the flags that restore prints", Label("full"), func(ctx SpecContext) {
+		o := startForcedCluster(ctx)
+		o.saveBackup(ctx)
+		for _, h := range o.hosts {
+			h.systemctl("stop")
+		}
+		a := o.hosts[0]
+		var refusal []byte
+		a.expectNoChange(func() { refusal = a.exits(ctx, 2, o.backup, "--unit", "etcd").Err.Contents() })
+		Expect(string(refusal)).To(And(ContainSubstring(restore.ErrNoMembers.Error()), MatchRegexp(`includes\s+gone[12]`)))
+		flags := submatches("that\\s+is\\s+`([^`]+)`", refusal)
+		Expect(flags).To(HaveLen(1))
+
+		line := a.exits(ctx, 0, append([]string{o.backup, "--unit", "etcd"}, strings.Fields(flags[0])...)...).line()
+		for _, h := range o.hosts[1:] {
+			h.exits(ctx, 0, line...)
+		}
+		o.expectKeysOnEveryHost(ctx)
+	})
+
+	It("is dropped by the script that diagnose prints instead of its removal", Label("full"), func(ctx SpecContext) {
+		o := startForcedCluster(ctx)
+		for _, h := range o.hosts {
+			h.upgrade(ctx, "3.6")
+		}
+		listed := must(o.hosts[0].client(ctx).MemberList(ctx)).Members
+		listed = slices.DeleteFunc(listed, func(m *pb.Member) bool { return !strings.HasPrefix(m.Name, "gone") })
+		Expect(listed).To(HaveLen(1), "etcd 3.6 should list a leftover member")
+		leftover := listed[0].Name
+
+		var d diagnose.Diagnosis
+		for _, command := range []string{plainDiagnose, plainDiagnose + " --lost " + leftover} {
+			d = o.diagnose(ctx, "a", command)
+			Expect(d.Notes).To(ContainElement(ContainSubstring("the cluster does not have " + leftover)))
+			Expect(d.Steps).NotTo(ContainElement(HaveField("Script", ContainSubstring("member remove"))))
+		}
+		script := alternative(d, "To correct the list").Script
+		Expect(script).NotTo(BeEmpty())
+		Expect(o.paste(ctx, "a", script)).To(BeTrue())
+		o.expectKeysOnEveryHost(ctx)
+		for _, h := range o.hosts {
+			Eventually(ctx, func() diagnose.Condition { return o.diagnose(ctx, h.name, plainDiagnose).Condition }).
+				Should(Equal(diagnose.Healthy))
+		}
+	})
+})
