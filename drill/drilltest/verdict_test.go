@@ -114,12 +114,12 @@ func TestASnapshotMustHaveItsMembersRevision(t *testing.T) {
 	gomega.NewWithT(t).Expect(etcd.Report().Verdict).To(matchers.BeDamaged(matchers.WithFinding(verify.Outdated, "")))
 }
 
-func TestAWriteAfterStartWorkloadIsNamedAsTheLikelyCause(t *testing.T) {
+func TestAWriteOfAReservedKeyIsNamedAsTheLikelyCause(t *testing.T) {
 	etcd, _ := startToFail(t, smallSpec(t))
 	etcd.StartWorkload()
-	putAndCompact(t, etcd, "/canary", "alive", false)
+	putAndCompact(t, etcd, "/w00/canary", "alive", false)
 	requireFailure(t, "probably", func() { etcd.Restore(etcd.Backup()) })
-	gomega.NewWithT(t).Expect(etcd.Report().Verdict).To(matchers.BeDamaged(matchers.WithFinding(verify.Phantom, "/canary")))
+	gomega.NewWithT(t).Expect(etcd.Report().Verdict).To(matchers.BeDamaged(matchers.WithFinding(verify.Phantom, "/w00/canary")))
 }
 
 // This is the example in docs/ginkgo.md.

@@ -33,9 +33,13 @@ func TestATestMayWriteKeysOfItsOwn(t *testing.T) {
 	client := connect(t, etcd)
 	must(client.Put(t.Context(), "/early", "before the workload"))
 	etcd.StartWorkload()
-	keepWriting(t, client, "value")
+	stop := keepWriting(t, client, "value")
 	must(client.Put(t.Context(), "/leased", "expires", clientv3.WithLease(must(client.Grant(t.Context(), 5)).ID)))
-	doAll(etcd, "writes: 50; backup: a; kill: m1; heal: all; compare; wipe: quorum; restore: a; writes: 50")
+	doAll(etcd, "writes: 50; backup: a; kill: m1; heal: all")
+	stop() // a comparison needs a state that holds still
+	etcd.Do("compare")
+	keepWriting(t, client, "later")
+	doAll(etcd, "wipe: quorum; restore: a; writes: 50")
 	NewWithT(t).Expect(etcd.Finish().Verdict.Compared.OutsideLedger).To(BeNumerically(">=", 9))
 }
 
