@@ -36,10 +36,8 @@ func TestATestMayWriteKeysOfItsOwn(t *testing.T) {
 	stop := keepWriting(t, client, "value")
 	must(client.Put(t.Context(), "/leased", "expires", clientv3.WithLease(must(client.Grant(t.Context(), 5)).ID)))
 	doAll(etcd, "writes: 50; backup: a; kill: m1; heal: all")
-	stop() // a comparison needs a state that holds still
-	etcd.Do("compare")
-	keepWriting(t, client, "later")
-	doAll(etcd, "wipe: quorum; restore: a; writes: 50")
+	stop() // the later steps compare the members, which needs a moment without writes
+	doAll(etcd, "compare; wipe: quorum; restore: a; writes: 50")
 	NewWithT(t).Expect(etcd.Finish().Verdict.Compared.OutsideLedger).To(BeNumerically(">=", 9))
 }
 
