@@ -48,7 +48,8 @@ func applyAuth(before ledger.Auth, request *pb.InternalRaftRequest, digestKey []
 	if s.enabled && !s.isAdmin(request.GetHeader().GetUsername()) {
 		return before
 	}
-	s.enabled = request.GetAuthDisable() == nil && (s.enabled || request.GetAuthEnable() != nil && s.isAdmin(ledger.RootRole))
+	enables := request.GetAuthEnable() != nil && s.isAdmin(ledger.RootRole)
+	s.enabled = request.GetAuthDisable() == nil && (s.enabled || enables)
 	s.changeUser(request, digestKey)
 	s.changeRole(request)
 	if s.enabled && !s.isAdmin(ledger.RootRole) { // etcd does not let root lose its role

@@ -33,7 +33,8 @@ func AwaitDeltas(ctx context.Context, dir string, since time.Time) (changed bool
 	for end := time.Now().Add(DeltaTimeout); ; {
 		last := lastChange(dir)
 		changed = last.After(since.Add(-clockTick))
-		if changed && time.Since(last) > settleTime || time.Now().After(end) || !HasProcess(ctx, dir) {
+		hasSettled := changed && time.Since(last) > settleTime
+		if hasSettled || time.Now().After(end) || !HasProcess(ctx, dir) {
 			return changed, context.Cause(ctx)
 		}
 		if err := await.Pause(ctx, settleTime/4); err != nil {
