@@ -47,7 +47,7 @@ var _ = Describe("rehearse with the user's backup and restore commands", func() 
 			takeTurns(turn, 3)
 			run := withDeltaTool(newUser()).run("rehearse", commands(save, restore)...)
 			run.expectExit(ctx, 0)
-			Expect(filepath.Glob(filepath.Join(run.out, "*", "report.json"))).To(HaveLen(7))
+			Expect(filepath.Glob(filepath.Join(run.out, "*", "report.json"))).To(HaveLen(8))
 			run.expectNothingLeft(ctx)
 		},
 		Entry("for a snapshot", 0, "save.sh", "restore-member.sh"),

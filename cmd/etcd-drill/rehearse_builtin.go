@@ -86,6 +86,11 @@ func reasonToSkip(s drill.Spec, machine explore.Machine) string {
 		return err.Error()
 	}
 	parsed, _ := spec.ParseScenario(s) // the spec has been checked
+	for _, step := range parsed.Steps {
+		if err := spec.CheckRuntimeFor(machine.Runtime, step); err != nil {
+			return err.Error()
+		}
+	}
 	bumps := slices.ContainsFunc(parsed.Steps, func(step scenario.Step) bool { return step.Bump > 0 })
 	if i := slices.IndexFunc(machine.EtcdVersions, verify.LacksBump); bumps && i >= 0 {
 		return fmt.Sprintf("etcd %s cannot bump the revision", machine.EtcdVersions[i])

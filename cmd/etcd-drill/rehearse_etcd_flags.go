@@ -49,15 +49,15 @@ func (r *rehearseCommand) checkInstallations(ctx context.Context, s drill.Spec, 
 	if err != nil {
 		return err
 	}
+	builds := r.askBuilds(ctx, s, parsed.Steps)
+	machine := explore.Machine{Runtime: r.runtime, EtcdVersions: []string{builds[0].Version, builds[len(builds)-1].Version}}
+	if set.skip != nil && set.skip(s, machine) != "" {
+		return nil
+	}
 	for _, step := range parsed.Steps {
 		if err := spec.CheckRuntimeFor(r.runtime, step); err != nil {
 			return spec.InScenarioFile(s, &scenario.Error{Line: step.Line, Text: err.Error()})
 		}
-	}
-	builds := r.askBuilds(ctx, s, parsed.Steps)
-	machine := explore.Machine{EtcdVersions: []string{builds[0].Version, builds[len(builds)-1].Version}}
-	if set.skip != nil && set.skip(s, machine) != "" {
-		return nil
 	}
 	return spec.InScenarioFile(s, spec.CheckBuilds(s, builds))
 }

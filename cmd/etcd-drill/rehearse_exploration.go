@@ -109,6 +109,7 @@ func (e *exploration) describeMachine(ctx context.Context, fixed drill.Spec) (ma
 			return machine, err
 		}
 	}
+	machine.Runtime = e.runtime.Name()
 	if machine.Abilities, err = e.runtime.Abilities(ctx); err != nil {
 		return machine, err
 	}

@@ -3,10 +3,14 @@ package main
 import (
 	"cmp"
 	"context"
+	"slices"
 
 	"github.com/spf13/pflag"
 
+	"github.com/etcd-drill/etcd-drill/drill"
 	"github.com/etcd-drill/etcd-drill/internal/act/ownrecovery"
+	"github.com/etcd-drill/etcd-drill/internal/hunt/explore"
+	"github.com/etcd-drill/etcd-drill/internal/scenario"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/scenarios/builtin"
 )
@@ -26,7 +30,17 @@ func (r *rehearseCommand) planOwnCodeSuite(ctx context.Context, flags *pflag.Fla
 // ownCodeScenarios returns the selected files of ownCodeSuite.
 func ownCodeScenarios(selected string) (scenarioSet, error) {
 	files, err := builtinScenarios(builtin.RecoveryFiles(), ownCodeSuite, selected)
-	return scenarioSet{files: files}, err
+	return scenarioSet{files: files, skip: reasonToSkipOwnCode}, err
+}
+
+// reasonToSkipOwnCode returns why a file of ownCodeSuite would test none of the user's code, or "" if it runs.
+func reasonToSkipOwnCode(s drill.Spec, _ explore.Machine) string {
+	parsed, _ := spec.ParseScenario(s) // the spec has been checked
+	corrupts := slices.ContainsFunc(parsed.Steps, func(step scenario.Step) bool { return step.Verb == scenario.RestoreCorrupt })
+	if corrupts && s.RestoreCommand == "" {
+		return "it needs --restore-command"
+	}
+	return ""
 }
 
 // checkOwnCommands returns an error if a scenario could not run the user's commands.

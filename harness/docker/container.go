@@ -45,7 +45,7 @@ func (s *site) create(ctx context.Context, spec containerSpec) (testcontainers.C
 		Cmd:        spec.args,
 		Labels:     spec.labels,
 		// Without explicit ports, testcontainers would publish the image's ports on all addresses.
-		ExposedPorts: []string{clientPort + "/tcp", peerPort + "/tcp"},
+		ExposedPorts: []string{clientPortOf(spec.args) + "/tcp", peerPort + "/tcp"},
 		ConfigModifier: func(c *container.Config) {
 			c.User = s.user()
 			c.Env = slices.Concat(c.Env, etcdarch.Environment(s.runtime.facts.arch), spec.env)
@@ -67,7 +67,7 @@ func (s *site) create(ctx context.Context, spec containerSpec) (testcontainers.C
 				func(context.Context, testcontainers.ContainerRequest) error {
 					host.PortBindings = nil
 					if !spec.offline {
-						host.PortBindings = s.network.bindings()
+						host.PortBindings = s.network.bindings(spec.args)
 					}
 					return nil
 				},

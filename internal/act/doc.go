@@ -4,6 +4,7 @@
 //   - reconfigure changes the members, alarms, users and version before a disaster.
 //   - request sends a scenario's single requests, and compares the members afterward.
 //   - backuptool runs the build's snapshot save and snapshot status.
+//   - mistake observes members that were started on the wrong data, and corrupts copies of backups.
 //   - interrupt kills a restore or a member at a file operation.
 //   - readiness waits for a leader and the first write.
 //   - application, apiserver and userscript run the user's application, a kube-apiserver, and the user's scripts and game days.

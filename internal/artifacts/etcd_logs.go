@@ -25,7 +25,17 @@ func (f Folder) SaveLogs(ctx context.Context, clusters []*harness.Cluster) error
 }
 
 // SaveLog saves a member's log to the run directory. It does nothing if the member was never started.
-func (f Folder) SaveLog(ctx context.Context, m *harness.Member) (err error) {
+func (f Folder) SaveLog(ctx context.Context, m *harness.Member) error {
+	return saveLog(ctx, m, f.EtcdLog(m.NodeName()))
+}
+
+// SaveWrongDataLog is like SaveLog for a member that was started on the wrong data. The file has a different name, because its panics are
+// not failures of the run.
+func (f Folder) SaveWrongDataLog(ctx context.Context, m *harness.Member) error {
+	return saveLog(ctx, m, f.memberFile(m.NodeName(), "wrong-data.log"))
+}
+
+func saveLog(ctx context.Context, m *harness.Member, path string) error {
 	name := m.NodeName()
 	logs, err := m.Logs(ctx)
 	if errors.Is(err, harness.ErrNeverStarted) {
@@ -35,7 +45,7 @@ func (f Folder) SaveLog(ctx context.Context, m *harness.Member) (err error) {
 		return fmt.Errorf("save log: %w", err)
 	}
 	defer logs.Close() //nolint:errcheck // read-only
-	file, err := Create(f.EtcdLog(name))
+	file, err := Create(path)
 	if err != nil {
 		return fmt.Errorf("save log of %s: %w", name, err)
 	}

@@ -176,6 +176,9 @@ func (l *Load) Tally() Tally {
 	return Tally{Acknowledged: l.acknowledged.Load(), Refused: l.refused.Load(), Unknown: l.unknown.Load()}
 }
 
+// LatestRevision returns the highest revision that any client has seen.
+func (l *Load) LatestRevision() int64 { return l.recorder.LatestRevision() }
+
 // RevisionsCreated returns the number of acknowledged writes that have created a revision. A write that changes nothing creates no
 // revision.
 func (l *Load) RevisionsCreated() int64 { return l.revisions.Load() }

@@ -39,9 +39,11 @@ type ScenarioStep struct {
 	Done      bool          `json:"done"` // false if the run stopped during the step
 	// Actions describes the changes that an upgrade or a downgrade has started, in order.
 	Actions []string `json:"actions,omitempty"`
+	// Observed describes what each member did in a start step, or what the restore did with each copy in a restore-corrupt step.
+	Observed []string `json:"observed,omitempty"`
 	// Unobserved is set if the step disrupted the cluster while the writers were paused, so that its gap in writes is unknown.
 	Unobserved bool `json:"unobserved,omitempty"`
-	// Missed is what an expect step observed instead of what the user requires. It is empty if the expectation was met.
+	// Missed is what the step observed instead of what the user requires. It is empty if the expectation was met.
 	Missed string `json:"missed,omitempty"`
 	// Failure is why the application's check failed in this step, if it did.
 	Failure string `json:"failure,omitempty"`

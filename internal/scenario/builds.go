@@ -277,7 +277,7 @@ func (s *State) recoverBuilds(before *State, step Step) {
 		return
 	}
 	r.latest = max(len(r.builds)-1, 0)
-	if step.Etcd == originalEtcd {
+	if step.Etcd == OriginalEtcd {
 		r.latest = 0
 	}
 	for i := range s.members {
@@ -289,7 +289,7 @@ func (s *State) recoverBuilds(before *State, step Step) {
 // checkRestoredBuild returns an error if the original build would not start on the backup. etcd 3.5 starts on any backup.
 func checkRestoredBuild(before *State, step Step, _ *State) error {
 	r := before.rollout
-	if minor := before.restoredData(step).minor; step.Etcd == originalEtcd && r.minor(0) >= FirstStorageMinor && minor > r.minor(0) {
+	if minor := before.restoredData(step).minor; step.Etcd == OriginalEtcd && r.minor(0) >= FirstStorageMinor && minor > r.minor(0) {
 		return fmt.Errorf("%s cannot start on this data, because the cluster version had risen to 3.%d. "+
 			"Restore a backup from before the last member was upgraded, or restore on the last build and then downgrade", r.builds[0], minor)
 	}

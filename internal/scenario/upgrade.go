@@ -13,7 +13,7 @@ import (
 // The values of the options by and etcd.
 const (
 	byReplacement = "replacement"
-	originalEtcd  = "original"
+	OriginalEtcd  = "original"
 )
 
 // Succession describes the Add and the Remove step with which an upgrade or a downgrade replaces a member.
@@ -40,7 +40,7 @@ func (s Step) Moves() Verb {
 func (s Step) ChangesInstallation() bool { return s.Moves() != "" || s.EtcdFlags != nil }
 
 // RestoresOriginalEtcd reports whether the step restores a backup with the first build instead of the last.
-func (s Step) RestoresOriginalEtcd() bool { return s.Etcd == originalEtcd }
+func (s Step) RestoresOriginalEtcd() bool { return s.Etcd == OriginalEtcd }
 
 // nextBuild returns the build to which a step with the verb Upgrade or Downgrade moves the member.
 func (m member) nextBuild(verb Verb) int {
@@ -215,7 +215,7 @@ func checkMove(before *State, step Step, after *State) error {
 	case step.Moves() == "":
 		return nil
 	case lowers && CheckLowering(before.rollout.highest) != nil:
-		return fmt.Errorf("%w. Restore a backup with the option \"etcd: %s\" instead", CheckLowering(before.rollout.highest), originalEtcd)
+		return fmt.Errorf("%w. Restore a backup with the option \"etcd: %s\" instead", CheckLowering(before.rollout.highest), OriginalEtcd)
 	case lowers && !before.ReachesEveryMember():
 		return errors.New("the cluster version must fall first, which etcd does only while it reaches every member. " +
 			"Heal the cluster, and remove any learner")

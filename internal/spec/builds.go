@@ -149,6 +149,9 @@ func CheckRuntimeFor(runtime string, step scenario.Step) error {
 	if runtime == "kube" && step.ChangesInstallation() {
 		return errors.New("--runtime kube cannot change a member's etcd build or flags. Use --runtime process or docker")
 	}
+	if runtime == "kube" && step.IsMistake() {
+		return fmt.Errorf("--runtime kube cannot run the step %s. Use --runtime process or docker", step.Keyword())
+	}
 	return nil
 }
 

@@ -28,6 +28,10 @@ type clients interface {
 	actions(ctx context.Context, step scenario.Step, before *scenario.State) actions
 	// provideTraffic gives a fault the Raft entries without which it has no effect, until stop is called.
 	provideTraffic(ctx context.Context, traits faults.Traits, via *harness.Member) (stop func())
+	// lastRevision returns a revision that the history's cluster is known to have committed, or 0.
+	lastRevision() int64
+	// reach lets the clients reach members on the wrong data, if that is part of the test.
+	reach(wrong *harness.Cluster)
 	// followMembers follows a change of the membership.
 	followMembers()
 	// afterAction follows an elementary step, and the wait for the members that have caught up. state says whether etcd must succeed.

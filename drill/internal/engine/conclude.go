@@ -15,7 +15,7 @@ func (e *engine) conclude(ctx context.Context, runErr error) (verify.Verdict, er
 	if errors.Is(runErr, errJudged) {
 		runErr = nil
 	}
-	err := e.closeHistory(ctx, runErr)
+	err := errors.Join(e.killWrong(ctx), e.closeHistory(ctx, runErr))
 	if err != nil {
 		err = fmt.Errorf("%s: %w", e.position, err)
 	}

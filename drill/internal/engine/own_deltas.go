@@ -22,7 +22,7 @@ func (b *namedBackup) noteProcess(ctx context.Context) {
 // awaitDeltas runs "wait: deltas" for the current cluster's last backup.
 func (e *engine) awaitDeltas(ctx context.Context) (err error) {
 	startedAt := time.Now()
-	defer func() { e.excludeFromRecovery(time.Since(startedAt)) }()
+	defer e.untimed()()
 	if !e.usesOwnCode() {
 		return e.warn(e.position + ": no delta was tested, because the run has no --backup-command")
 	}

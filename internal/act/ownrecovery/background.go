@@ -45,7 +45,7 @@ func AwaitDeltas(ctx context.Context, dir string, since time.Time) (changed bool
 
 // lastChange returns the latest modification time of a directory's files.
 func lastChange(dir string) (last time.Time) {
-	_ = walkFiles(dir, func(name string) error { // the process may be renaming them
+	_ = WalkFiles(dir, func(name string) error { // the process may be renaming them
 		if info, err := os.Stat(filepath.Join(dir, name)); err == nil && info.ModTime().After(last) {
 			last = info.ModTime()
 		}

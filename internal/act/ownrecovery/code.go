@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"time"
 
@@ -54,7 +55,11 @@ type Code[R Request] struct {
 var ErrNotRun = errors.New("could not be run")
 
 // CodeError is an error for which the user's code is to blame.
-type CodeError struct{ error }
+type CodeError struct {
+	error
+	// IsCutShort is set if the code has timed out or has been killed, so that the error says nothing about its input.
+	IsCutShort bool
+}
 
 // returnGrace is how long code may take to return after its context has ended.
 const returnGrace = 5 * time.Second
@@ -79,12 +84,14 @@ func (c Code[R]) Call(ctx context.Context, timeout time.Duration, etcd string, r
 		}()
 		result = c.Run(codeCtx, etcd, request)
 	}()
+	hasTimedOut := false
 	select {
 	case err = <-returned:
 	case <-ctx.Done():
 		err = c.awaitReturn(returned)
 	case <-time.After(timeout):
 		err = fmt.Errorf("it did not finish within %s", timeout)
+		hasTimedOut = true
 		cancel(err)
 		if last := c.awaitReturn(returned); errors.Is(last, err) { // a command adds its output
 			err = last
@@ -98,7 +105,14 @@ func (c Code[R]) Call(ctx context.Context, timeout time.Duration, etcd string, r
 	case errors.Is(err, ErrNotRun):
 		return fmt.Errorf("%s %w", c.Name, err)
 	}
-	return CodeError{error: err}
+	return CodeError{error: err, IsCutShort: hasTimedOut || isCutShort(err)}
+}
+
+// isCutShort reports whether an error comes from a timeout of the code's own, or from a signal that stops a process.
+func isCutShort(err error) bool {
+	const timedOut, killed, terminated = 124, 128 + 9, 128 + 15 // the first is the exit code of timeout(1)
+	code, _ := errors.AsType[exitCodeError](err)
+	return errors.Is(err, context.DeadlineExceeded) || slices.Contains([]exitCodeError{timedOut, killed, terminated}, code)
 }
 
 // awaitReturn returns the error of code that has been told to stop, or nil if it keeps running.

@@ -50,6 +50,11 @@ func Command[R Request](name string, prepare func(ctx context.Context, etcd stri
 	}}
 }
 
+// exitCodeError is the exit code of a script that has failed.
+type exitCodeError int
+
+func (e exitCodeError) Error() string { return fmt.Sprintf("exit code %d", int(e)) }
+
 // runScript returns an error with the script's last output unless it exits with code 0.
 func runScript(ctx context.Context, script userscript.Script) error {
 	code, output, err := script.RunWithOutput(ctx)
@@ -61,7 +66,7 @@ func runScript(ctx context.Context, script userscript.Script) error {
 	case code == 0:
 		return nil
 	default:
-		err = fmt.Errorf("exit code %d", code)
+		err = exitCodeError(code)
 	}
 	if limit := exitcause.LimitOrFullDisk(string(output)); limit != "" {
 		return fmt.Errorf("%w, because it hit a resource limit on this machine: %s", ErrNotRun, limit)

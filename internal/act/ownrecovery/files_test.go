@@ -38,7 +38,7 @@ func TestWalkFilesFollowsLinkedDirectories(t *testing.T) {
 	check(t, os.Symlink(dir, filepath.Join(dir, "member/wal/loop")))
 	check(t, os.Symlink("missing", filepath.Join(dir, "dangling")))
 	var got []string
-	check(t, walkFiles(dir, func(name string) error {
+	check(t, WalkFiles(dir, func(name string) error {
 		got = append(got, name)
 		return nil
 	}))

@@ -101,6 +101,8 @@ func IsDrawn(flag string) bool {
 
 // Machine describes what the rehearsals can use.
 type Machine struct {
+	// Runtime is the value of --runtime, or empty if it is unknown.
+	Runtime   string
 	Abilities harness.Abilities
 	// EtcdVersions are the versions of the original and the restored cluster, such as "3.7.4".
 	EtcdVersions []string

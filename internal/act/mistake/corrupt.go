@@ -1,0 +1,145 @@
+package mistake
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"github.com/etcd-drill/etcd-drill/internal/act/ownrecovery"
+)
+
+// Backup is a private copy of a backup, which is a file or a directory.
+type Backup struct {
+	Path string
+	// Largest is the name of a directory's largest file, which is the one that is corrupted. It is empty if the backup is a file.
+	Largest string
+	// IsSnapshot is set if that file is a snapshot with a valid checksum.
+	IsSnapshot bool
+
+	names []string // Largest, and the links to it
+	size  int64
+}
+
+// Corruption changes an open file of the given size.
+type Corruption func(file *os.File, size int64, isSnapshot bool) error
+
+// Truncate removes the second half of a file.
+func Truncate(file *os.File, size int64, _ bool) error { return file.Truncate(size / 2) }
+
+// FlipBit changes a snapshot's checksum, or the middle of a file in a different format. The middle of a snapshot can be a page's index,
+// on which etcdutl panics even with --skip-hash-check, and that would look like a refusal.
+func FlipBit(file *os.File, size int64, isSnapshot bool) error {
+	offset := size / 2
+	if isSnapshot {
+		offset = size - 1
+	}
+	b := make([]byte, 1)
+	if _, err := file.ReadAt(b, offset); err != nil {
+		return err
+	}
+	_, err := file.WriteAt([]byte{b[0] ^ 1}, offset)
+	return err
+}
+
+// CopyBackup copies a backup to a path that does not exist. A link becomes a copy of its target, so nothing leads back to the original.
+func CopyBackup(from, to string) (b Backup, err error) {
+	b.Path = to
+	var largest fs.FileInfo
+	err = copyTree(from, to, func(name string, info fs.FileInfo) {
+		switch {
+		case largest != nil && os.SameFile(info, largest):
+			b.names = append(b.names, name)
+		case info.Size() > b.size:
+			largest = info
+			b.size = info.Size()
+			b.names = []string{name}
+		}
+	})
+	if err != nil {
+		return b, err
+	}
+	if largest == nil {
+		return b, errors.New("all files of the backup are empty")
+	}
+	if b.names[0] != "." {
+		b.Largest = filepath.ToSlash(b.names[0])
+	}
+	b.IsSnapshot, err = hasChecksum(filepath.Join(to, b.names[0]), b.size)
+	return b, err
+}
+
+// CopyTo copies the backup to a path that does not exist, and corrupts that copy unless corrupt is nil.
+func (b Backup) CopyTo(to string, corrupt Corruption) error {
+	if err := copyTree(b.Path, to, func(string, fs.FileInfo) {}); err != nil || corrupt == nil {
+		return err
+	}
+	for _, name := range b.names {
+		path := filepath.Join(to, name)
+		info, err := os.Stat(path)
+		if err != nil {
+			return err
+		}
+		file, err := os.OpenFile(path, os.O_RDWR, 0)
+		if err != nil {
+			return err
+		}
+		if err := errors.Join(corrupt(file, b.size, b.IsSnapshot), file.Close(), os.Chtimes(path, info.ModTime(), info.ModTime())); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// copyTree copies a file or a directory, and calls copied for each file. It keeps the modification times, by which a restore may choose
+// among the files, and the permission to execute them.
+func copyTree(from, to string, copied func(name string, info fs.FileInfo)) error {
+	err := fs.WalkDir(os.DirFS(from), ".", func(name string, entry fs.DirEntry, err error) error { // WalkFiles omits empty directories
+		if err != nil || !entry.IsDir() {
+			return nil //nolint:nilerr // the backup is a file, or WalkFiles reports the error
+		}
+		return os.MkdirAll(filepath.Join(to, name), 0o700)
+	})
+	if err != nil {
+		return err
+	}
+	return ownrecovery.WalkFiles(from, func(name string) error {
+		source := filepath.Join(from, name)
+		target := filepath.Join(to, name)
+		info, err := os.Stat(source)
+		if err == nil {
+			err = errors.Join(os.MkdirAll(filepath.Dir(target), 0o700), ownrecovery.CopyFile(source, target))
+		}
+		if errors.Is(err, fs.ErrNotExist) { // a background process has renamed the file
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		copied(name, info)
+		return errors.Join(os.Chmod(target, 0o600|info.Mode()&0o100), os.Chtimes(target, info.ModTime(), info.ModTime()))
+	})
+}
+
+// hasChecksum reports whether a file ends with the SHA-256 of the rest, and has the size from which etcdutl infers that
+// (etcdutl/snapshot/v3_snapshot.go, hasChecksum).
+func hasChecksum(path string, size int64) (bool, error) {
+	const sectorSize = 512
+	if size%sectorSize != sha256.Size {
+		return false, nil
+	}
+	file, err := os.Open(path)
+	if err != nil {
+		return false, err
+	}
+	defer file.Close() //nolint:errcheck // read-only
+	sum := sha256.New()
+	if _, err := io.CopyN(sum, file, size-sha256.Size); err != nil {
+		return false, err
+	}
+	stored, err := io.ReadAll(file)
+	return bytes.Equal(stored, sum.Sum(nil)), err
+}
