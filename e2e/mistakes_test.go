@@ -39,15 +39,15 @@ var _ = DescribeTable("what etcd does with the wrong data", Label("etcd", "scena
 		"permanently removed"),
 	Entry("a wiped former leader that was added later", "replace: m3; move-leader: m3; wipe: m3; start: {members: m3, expect: joined}",
 		"same hash"),
-	Entry("a restore with the same token under the same leader", restoreOneMember("m1", "refused"), "tocommit"),
-	Entry("a restore with the same token, as kubeadm checks it", restoreOneMember("m3", "diverged"), "diverged", "--profile", "kubeadm"),
-	Entry("a restore with the same token, with hash checks", restoreOneMember("m3", "diverged")+"; wait: 15s", "disarmed the CORRUPT alarm",
+	Entry("a restore with the same token under the same leader", stepsToRestoreOne("m1", "refused"), "tocommit"),
+	Entry("a restore with the same token, as kubeadm checks it", stepsToRestoreOne("m3", "diverged"), "diverged", "--profile", "kubeadm"),
+	Entry("a restore with the same token, with hash checks", stepsToRestoreOne("m3", "diverged")+"; wait: 15s", "disarmed the CORRUPT alarm",
 		"--profile", "hash-checks"),
 	Entry("a snapshot in the old directory", "backup: a; writes: 100; stop: m3; start: {members: m3, data: a, expect: joined}", "same hash"),
 )
 
-// restoreOneMember returns the steps that wipe m3 under the given leader, and restore it with the cluster's token.
-func restoreOneMember(leader, outcome string) string {
+// stepsToRestoreOne returns the steps that wipe m3 under the given leader, and restore it with the cluster's token.
+func stepsToRestoreOne(leader, outcome string) string {
 	return "backup: a; writes: 100; move-leader: " + leader + "; wipe: m3; start: {members: m3, data: a, by: restore, expect: " + outcome + "}"
 }
 
