@@ -56,7 +56,8 @@ func chooseAmong(ctx context.Context, target fetch.Living, members []fetch.Membe
 	if err != nil {
 		return nil, err
 	}
-	c := &Cluster{Living: target, Members: members, From: from, hashes: map[identity.MemberID]uint32{}}
+	named := withUniqueNames(withLearnerNames(members)) // members are compared by name
+	c := &Cluster{Living: target, Members: named, From: from, hashes: map[identity.MemberID]uint32{}}
 	c.lacksQuorum = c.HasVoter() && !c.provesQuorum(ctx)
 	voters := slices.DeleteFunc(slices.Clone(members), func(m fetch.MemberStatus) bool { return !isRespondingVoter(m) || isShared(m) })
 	c.revisions = probe.ReadRevisions(ctx, voters, c.currentRevision)

@@ -172,6 +172,18 @@ func withUniqueNames(members []fetch.MemberStatus) []fetch.MemberStatus {
 	return unique
 }
 
+// withLearnerNames returns a copy of members in which learners, which do not serve the member list, have their names from a voter's list.
+func withLearnerNames(members []fetch.MemberStatus) []fetch.MemberStatus {
+	list := firstWithMemberList(members).List
+	named := slices.Clone(members)
+	for i, m := range members {
+		if m.Learner && m.Name == "" {
+			named[i].Name = fetch.Listed(list, m.Member).GetName()
+		}
+	}
+	return named
+}
+
 // displayName returns the member's name. A member that has never started has none, so its peer URL or its ID is used instead.
 func displayName(m *pb.Member) string {
 	switch {

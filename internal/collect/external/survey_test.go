@@ -205,3 +205,14 @@ func TestRevisionsAreComparedAtDifferentRaftIndexes(t *testing.T) {
 		}
 	}
 }
+
+func TestMembersThatShareANameAreCompared(t *testing.T) {
+	_, urls := cluster(t, 9, []int64{17, 20, 20}, func(m *member) { m.list[m.header.MemberId-1].Name = "default" })
+	c, err := Choose(t.Context(), fetch.Living{Endpoints: urls[:1]})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if incident, found := c.Inconsistency(nil); !found || !strings.Contains(incident.Findings[0].Text, "member default-1 differs") {
+		t.Errorf("got %+v, want the first member to differ", incident)
+	}
+}
