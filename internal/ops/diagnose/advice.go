@@ -305,8 +305,15 @@ func (c cluster) reclaimSpace() (string, []Step) {
 }
 
 func (c cluster) disarm() (string, []Step) {
-	return "The cluster rejects writes because of a CORRUPT alarm, but all members now have the same data.",
-		[]Step{c.request("disarm", "", "Disarm the alarm.", c.etcdctl("alarm disarm"))}
+	finding := "all voting members now have the same data"
+	text := "Disarm the alarm."
+	if len(c.uncompared()) > 0 {
+		finding = "the voting members have the same hash"
+		text = "A hash does not show that a member lacks the latest writes. If the members' revisions above are equal, disarm the alarm:"
+	}
+	step := c.request("disarm", "", text, c.etcdctl("alarm disarm"))
+	step.Alternative = len(c.uncompared()) > 0
+	return "The cluster rejects writes because of a CORRUPT alarm, but " + finding + ".", []Step{step}
 }
 
 func (c cluster) freeDisk() (string, []Step) {

@@ -84,6 +84,23 @@ func TestEqualIDsProveNothing(t *testing.T) {
 			readAs(100, 100, 100)(f)
 			f.Revisions[2] = verify.Revisions{Earlier: 100, Fault: "timeout"}
 		}, Healthy, "skipped: m2)", ""},
+		"no hashes before a replacement": {
+			func(f *Facts) { f.run(true, nil, 2, 3); wiped(f) }, MemberLost, "skipped: m2, m3)|Replace m1", "",
+		},
+		"hashes before a replacement": {func(f *Facts) {
+			f.run(true, nil, 2, 3)
+			wiped(f)
+			f.Hashes = map[identity.MemberID]uint32{2: 7, 3: 7}
+		}, MemberLost, "Replace m1", "skipped"},
+		"a CORRUPT alarm, and a revision that could not be read": {func(f *Facts) {
+			readAs(100, 100, 100)(f)
+			f.run(true, func(r *probe.Response) { r.Status.Errors = []string{"memberID:2 alarm:CORRUPT "} }, 1)
+			f.Revisions[2] = verify.Revisions{Earlier: 100, Fault: "timeout"}
+		}, CorruptAlarm, "skipped: m2)|If the members' revisions", "same data"},
+		"a learner": {func(f *Facts) {
+			f.run(true, func(r *probe.Response) { r.List[2].Learner = true }, 1, 2, 3)
+			f.Hashes = map[identity.MemberID]uint32{1: 7, 2: 7}
+		}, Healthy, "data of m3 was not compared", "skipped"},
 		"the same revision": {func(f *Facts) { f.run(true, settledAt(100), 1, 2, 3) }, Healthy, "healthy", ""},
 	})
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io/fs"
 	"slices"
-	"strings"
 
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
@@ -41,10 +40,7 @@ func (c cluster) notes(condition Condition) (notes []string) {
 	if len(c.members) == 1 && c.members[0].ID != 0 && len(c.leftovers) == 0 {
 		add("The member list has no other member. If the cluster should have more, run `%s diagnose URL` with their client URLs.", c.Program)
 	}
-	if names := c.uncompared(); condition == Healthy && len(names) > 0 {
-		add("Not all members' data could be compared (skipped: %s). To compare it, run `%s check` with the members' client URLs.",
-			shell.Escape(strings.Join(names, ", ")), c.Program)
-	}
+	notes = append(notes, c.comparisonNotes()...)
 	if local.is(Stopped) && !c.Host.Data.Verified {
 		add("The files in %s were not completely verified.", shell.Path(c.Host.DataDir))
 	}
