@@ -182,5 +182,8 @@ var _ = Describe("backup", Label("cli", "etcd"), func() {
 		}).
 			Should(HaveField("Count", int64(1)))
 		expectHealthyBackup(learner)
+		p := voters[0].call("backup", "backups", voters[0].clientURL)
+		p.expectExit(ctx, 0)
+		Expect(string(p.Out.Contents())).To(MatchRegexp(`\nNote: .*\(learner\) were not compared`))
 	})
 })

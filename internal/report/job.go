@@ -108,6 +108,7 @@ func (r Report) jobLines() (lines []string) {
 	job := r.Job
 	if job.File != "" {
 		lines = append(lines, fmt.Sprintf("Saved %s (%s)", shell.Path(job.File), formatSize(r.Backup.SizeBytes)), r.verifiedLine())
+		lines = append(lines, r.uncomparedLines()...)
 	}
 	if job.UnverifiedFile != "" {
 		lines = append(lines, "The snapshot was not verified. It was kept as "+shell.Path(job.UnverifiedFile))
@@ -128,6 +129,17 @@ func (r Report) verifiedLine() string {
 	line := fmt.Sprintf("Verified %s at revision %d on etcd %s", pluralize(r.Backup.Keys, "key"), r.Backup.RestorePoint, r.Runtime.EtcdVersion)
 	details := append([]string{r.Runtime.EtcdOrigin}, mapSlice(r.Targets, Target.text)...)
 	return fmt.Sprintf("%s (%s). Report: %s", line, strings.Join(details, "; "), shell.Path(filepath.Join(r.Folder, "report.html")))
+}
+
+// uncomparedLines names the members of the running cluster whose hashes were not compared with the snapshot's. It omits those that were
+// unavailable, which have a warning.
+func (r Report) uncomparedLines() (lines []string) {
+	for _, row := range r.waived() {
+		if row.Check == string(verify.CheckRunningCluster) && row.Reason != verify.MemberUnavailable.Text() {
+			lines = append(lines, fmt.Sprintf("Note: The %s were not compared with the snapshot's, because %s.", row.name(), row.Reason))
+		}
+	}
+	return lines
 }
 
 // fileList returns the names of the first few files.

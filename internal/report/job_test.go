@@ -50,3 +50,20 @@ func TestMemberNameStaysOnItsLine(t *testing.T) {
 		t.Errorf("got error %v and:\n%s", err, text.String())
 	}
 }
+
+func TestJobNamesTheMembersThatWereNotCompared(t *testing.T) {
+	r := backupSample()
+	r.Job = &Job{File: "b.db"}
+	r.Verdict.Checks = []verify.Result{
+		{Check: verify.CheckRunningCluster, Subject: "a", State: verify.Passed},
+		{Check: verify.CheckRunningCluster, Subject: "b", State: verify.Waived, Reason: verify.TooLarge.Text()},
+		{Check: verify.CheckRunningCluster, Subject: "c", State: verify.Waived, Reason: verify.Learner.Text()},
+	}
+	var text strings.Builder
+	err := WriteJob(&text, r, Style{})
+	for _, want := range []string{"(b) were not compared", "too large", "(c) were not compared"} {
+		if err != nil || !strings.Contains(text.String(), want) {
+			t.Errorf("got error %v, want %q in:\n%s", err, want, text.String())
+		}
+	}
+}

@@ -49,7 +49,9 @@ func (r Report) memberNotes(m verify.MemberStatus) (notes []string) {
 	if m.Fault != "" {
 		notes = append(notes, m.Fault)
 	}
-	if m.Learner {
+	if m.Learner && r.Runbook != nil && r.Runbook.ReadOnly { // no waiver names it
+		notes = append(notes, "learner, not compared")
+	} else if m.Learner {
 		notes = append(notes, "learner")
 	}
 	if m.InBackup {

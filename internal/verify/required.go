@@ -35,6 +35,7 @@ const (
 	TooLarge          Waiver = "too-large"
 	OtherRevisions    Waiver = "other-revisions"
 	MemberUnavailable Waiver = "member-unavailable"
+	Learner           Waiver = "learner"
 	OldEtcd           Waiver = "old-etcd"
 	NoReaders         Waiver = "no-readers"
 	NoCluster         Waiver = "no-cluster"
@@ -67,6 +68,7 @@ func (w Waiver) Text() string {
 		TooLarge:          "the database is too large",
 		OtherRevisions:    "the hashes would cover different revisions",
 		MemberUnavailable: "the member was unavailable when the snapshot was saved",
+		Learner:           "etcd does not serve a learner's hash",
 		OldEtcd:           "misbehaving clients can crash this etcd version",
 		NoReaders:         "the workload had no readers, or the program did not wait for them",
 		NoCluster:         "the test leaves no recovered cluster",
@@ -108,6 +110,18 @@ func (r Required) subjectsOf(check Check) []string {
 		return r[i].Subjects
 	}
 	return nil
+}
+
+// waivedSubjects returns the subjects for which a check is waived for the given reason.
+func (r Required) waivedSubjects(check Check, reason Waiver) (subjects []string) {
+	for _, q := range r {
+		for _, subject := range q.Subjects {
+			if q.Check == check && q.WaivedFor[subject] == reason {
+				subjects = append(subjects, subject)
+			}
+		}
+	}
+	return subjects
 }
 
 // With requires the checks, unless they are required already.

@@ -185,6 +185,9 @@ func (j *judge) runningClusterClaim() Claim {
 	for _, problem := range UncomparedRevisions(j.ev.Living) {
 		text += "; " + problem
 	}
+	for _, learner := range j.ev.Required.waivedSubjects(CheckRunningCluster, Learner) {
+		text += "; " + learner + " is a learner, and was not compared"
+	}
 	claim := j.findings.claim(CheckRunningCluster, text)
 	if claim.State == Disproved || j.matchingHashes > 0 {
 		return claim

@@ -114,8 +114,8 @@ func (c *backupCheck) forComparison(contents recovery.Contents) external.Backup 
 	}
 }
 
-// forRunningCluster returns the required checks with the voting members of the user's running cluster as subjects. A backup of a degraded
-// cluster can still pass, but a member that responded when the snapshot was saved must also return its hash.
+// forRunningCluster returns the required checks with the members of the user's running cluster as subjects. A backup of a degraded
+// cluster can still pass, but a voting member that responded when the snapshot was saved must also return its hash.
 func forRunningCluster(required verify.Required, origin *external.Cluster, hashes []verify.MemberHash) verify.Required {
 	if !origin.HasVoter() {
 		required = required.Waive(verify.MemberUnavailable, verify.CheckRunningCluster)
@@ -124,8 +124,8 @@ func forRunningCluster(required verify.Required, origin *external.Cluster, hashe
 	for _, m := range origin.Members {
 		name := cmp.Or(m.Name, m.Endpoint)
 		switch {
-		case m.Learner: // learners reject HashKV requests
-			continue
+		case m.Learner:
+			required = required.WaiveFor(verify.Learner, verify.CheckRunningCluster, name)
 		case m.Fault != "":
 			required = required.WaiveFor(verify.MemberUnavailable, verify.CheckRunningCluster, name)
 		case m.DBBytes > fetch.MaxHashedBytes:
