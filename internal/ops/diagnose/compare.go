@@ -14,7 +14,8 @@ func (c *cluster) compareData() {
 		m := &c.members[i]
 		others := c.members.where(func(other Member) bool { return c.differ(*m, other) })
 		isOutvoted := others.has(func(other Member) bool {
-			return len(others.voters().where(func(o Member) bool { return c.canCompare(o, other) && !c.differ(o, other) })) >= c.members.majority()
+			agreeing := others.voters().where(func(o Member) bool { return c.canCompare(o, other) && !c.differ(o, other) })
+			return len(agreeing) >= c.members.majority()
 		})
 		if !m.is(Serving, NoQuorum) || !isOutvoted {
 			continue
@@ -31,8 +32,10 @@ func (c *cluster) compareData() {
 // differ reports whether two members are known to have different data. A hash covers only the revisions that both have, so it cannot show
 // that one of them has made fewer revisions from the same Raft entries, as after a restore that has reached only some members.
 func (c cluster) differ(a, b Member) bool {
-	return c.hasHashes(a, b) && c.Hashes[a.ID] != c.Hashes[b.ID] || c.isBehind(a, b) || c.isBehind(b, a) ||
-		isAtSameEntry(a, b) && a.response.Status.Revision != b.response.Status.Revision
+	hashesDiffer := c.hasHashes(a, b) && c.Hashes[a.ID] != c.Hashes[b.ID]
+	isEitherBehind := c.isBehind(a, b) || c.isBehind(b, a)
+	revisionsDiffer := isAtSameEntry(a, b) && a.response.Status.Revision != b.response.Status.Revision
+	return hashesDiffer || isEitherBehind || revisionsDiffer
 }
 
 func (c cluster) isBehind(a, b Member) bool { return c.Revisions[a.ID].IsBehind(c.Revisions[b.ID]) }
@@ -47,7 +50,8 @@ func (c cluster) uncompared() (names []string) {
 	serving := c.members.in(Serving).voters()
 	for _, m := range serving {
 		isCompared := func(other Member) bool {
-			return other.ID != m.ID && c.hasHashes(m, other) && (c.Revisions[m.ID].Fault == "" || isAtSameEntry(m, other))
+			hasRevision := c.Revisions[m.ID].Fault == "" || isAtSameEntry(m, other)
+			return other.ID != m.ID && c.hasHashes(m, other) && hasRevision
 		}
 		if len(serving) > 1 && !serving.has(isCompared) {
 			names = append(names, m.Name)

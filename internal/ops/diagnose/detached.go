@@ -24,7 +24,8 @@ func (c cluster) isDetached() bool {
 		return false
 	}
 	runsHere := h.Data.Locked || len(c.occupiedURLs) > 0
-	return h.Data.Use.OpenDB != "" || h.HasAllSettings && runsHere && c.leavesFilesUnused()
+	ignoresOwnFiles := h.HasAllSettings && runsHere && c.leavesFilesUnused()
+	return h.Data.Use.OpenDB != "" || ignoresOwnFiles
 }
 
 // mayBeDetached reports whether that is one of two readings. The other is that the directory is not the member's, but a copy, for example.

@@ -24,7 +24,8 @@ type Membership struct {
 // mayListLeftovers reports whether the member on this host responds, and lists a member that does not.
 func (c cluster) mayListLeftovers() bool {
 	local := c.members.local()
-	isReadable := local.is(Serving, NoQuorum) && local.responds() && c.Host.hasSeenFiles() && !c.isDetached()
+	isRunning := local.is(Serving, NoQuorum) && local.responds()
+	isReadable := isRunning && c.Host.hasSeenFiles() && !c.isDetached()
 	return isReadable && !memberfiles.IsBefore(local.response.Status.Version, "3.6") &&
 		c.members.listed().has(func(m Member) bool { return !m.is(Serving, NoQuorum) })
 }
@@ -89,7 +90,8 @@ func (c cluster) describeLeftovers() (string, []Step) {
 // restoreWithoutLeftovers returns the alternative that corrects the member list from a snapshot of the member on this host.
 func (c cluster) restoreWithoutLeftovers() []Step {
 	local := c.members.local()
-	if !local.is(Serving) || !local.responds() || local.Learner || c.isManaged() || len(c.Host.Commands.Stop) == 0 {
+	servesSnapshots := local.is(Serving) && local.responds() && !local.Learner
+	if !servesSnapshots || c.isManaged() || len(c.Host.Commands.Stop) == 0 {
 		return nil
 	}
 	file := c.snapshotFile(local)

@@ -81,7 +81,8 @@ func (f Facts) cluster() cluster {
 	c.compareData()
 	for i, m := range c.members {
 		isAbsent := !m.running && m.is(Down, Silent, NotStarted, Stopped, Hung, Ahead, Unchecked)
-		if isAbsent && c.isDeclaredLost(m) && !c.canStillJoin(m) && !c.isProvenDuplicate(m) {
+		hasNothingToLose := c.canStillJoin(m) || c.isProvenDuplicate(m)
+		if isAbsent && c.isDeclaredLost(m) && !hasNothingToLose {
 			c.members[i].State = Lost
 		}
 	}

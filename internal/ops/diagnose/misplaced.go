@@ -49,14 +49,19 @@ func findMisplaced(layout datadir.Layout) (found []Misplaced) {
 func (c cluster) misplaced() []Misplaced {
 	h := c.Host
 	local := c.members.local()
-	isEmpty := h.isAtRest() && !h.Data.Holds.Writes || local.running && local.Revision == 1
-	lacksOnlyDB := h.WALDir != "" && h.isAtRest() && h.Data.HasWAL && !h.Data.Holds.Database
+	hasEmptyFiles := h.isAtRest() && !h.Data.Holds.Writes
+	runsEmpty := local.running && local.Revision == 1
+	hasSeparateWAL := h.WALDir != "" && h.Data.HasWAL
+	lacksOnlyDB := hasSeparateWAL && h.isAtRest() && !h.Data.Holds.Database
 	if c.isDeclaredLost(local) || h.Data.JoinsAs != "" {
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(h.Data.Misplaced), func(m Misplaced) bool {
 		isRenamed := m.Dir != h.DataDir && filepath.Base(m.Dir) != "member" // somebody has set it aside
-		completes := m.HasWAL && isEmpty || !m.HasWAL && lacksOnlyDB
+		completes := lacksOnlyDB
+		if m.HasWAL {
+			completes = hasEmptyFiles || runsEmpty
+		}
 		return isRenamed || !completes
 	})
 }
