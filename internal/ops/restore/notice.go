@@ -37,6 +37,7 @@ const (
 	noticeNoOldData    noticeKind = "no old data"
 	noticeGuards       noticeKind = "guards"
 	noticeReuse        noticeKind = "reuse"
+	noticeRevision     noticeKind = "revision"
 	noticeEveryNode    noticeKind = "every node"
 )
 

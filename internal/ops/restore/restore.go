@@ -258,7 +258,7 @@ func (op *operation) restoreFrom(ctx context.Context, b backup) error {
 		s.running = s.running.expecting(s.members.clusterID(s.plan))
 	}
 	op.showPlan(b, s)
-	op.warnings(slices.Concat(notices, s.notices(), s.reuseNotices()))
+	op.warnings(slices.Concat(notices, s.notices(), s.reuseNotices(), s.revisionNotices()))
 	op.linef("")
 	if err := s.refusal(); err != nil {
 		return err

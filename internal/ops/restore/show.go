@@ -31,6 +31,9 @@ func (op *operation) showPlan(b backup, s situation) {
 	highest, _ := s.highestRevision()
 	op.field("Cluster", "new ID %s, starting at revision %d (the highest revision seen is %d)",
 		s.members.clusterID(s.plan), s.plan.revision, highest)
+	if s.outgrows32Bits() {
+		op.field("", "if your clients store revisions in 32 bits, specify a small --bump-revision instead")
+	}
 	op.field("Plan", "%s", s.plan)
 	op.field("Tool", "%s", op.etcdutl.Description)
 	if op.Local.DataDir != "" {
