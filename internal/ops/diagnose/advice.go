@@ -60,7 +60,7 @@ func Decide(f Facts) Diagnosis {
 	}
 	d.Summary += c.describeStoredAlarms()
 	d.Steps = c.vet(slices.Concat(c.protect(d.Condition), c.askForName(), d.Steps))
-	d.Notes = append(c.notes(d.Condition), c.usageNotes(d.Steps)...)
+	d.Notes = slices.Concat(c.notes(d.Condition), c.usageNotes(d.Steps), c.toolNotes(d.Steps))
 	if c.Host == nil && f.Host != nil && f.Host.Data.Use.OpenDB != "" {
 		d.Notes = append(d.Notes, fmt.Sprintf("An etcd on this host runs on files that are no longer in %s, so a restart would lose its "+
 			"data. First save a snapshot from it.", shell.Path(f.Host.DataDir)))

@@ -59,6 +59,8 @@ type Host struct {
 	// Owner is the user and group that etcd runs as, in the form UID:GID. It is empty if they are unknown.
 	Owner    string
 	Commands node.Commands
+	// MissingTools is the result of missingTools.
+	MissingTools []string
 	// Configured is the member list in --initial-cluster. It has no IDs.
 	Configured []probe.Listed
 	// HasAllSettings is set if the settings are those with which etcd starts. FilesOnly is set if there are none besides the directories.

@@ -56,6 +56,7 @@ func examineHost(ctx context.Context, o Options) (Host, func() *Host) {
 		DataDir:        m.DataDir,
 		WALDir:         m.WALDir,
 		Commands:       m.Commands(),
+		MissingTools:   missingTools(),
 		HasAllSettings: m.Startup.IsComplete(),
 		FilesOnly:      o.FilesOnly,
 		Distribution:   o.Distribution,

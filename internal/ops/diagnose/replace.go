@@ -206,8 +206,13 @@ func (c cluster) describeJoin(local Member, j joining) string {
 	if others := j.removes.remote(); len(others) > 0 {
 		text += fmt.Sprintf(" etcd requires %s to be removed first.", series(others.names()))
 	}
-	return text + fmt.Sprintf(" It receives the data from the other members, and its own data is kept in %sTIME.",
+	text += fmt.Sprintf(" It receives the data from the other members, and its own data is kept in %sTIME.",
 		shell.Path(filepath.Join(c.Host.DataDir, oldDataPrefix)))
+	if c.Host.WALDir != "" { // Create in etcd's server/storage/wal/wal.go replaces the directory
+		text += fmt.Sprintf(" etcd deletes any subdirectories of %s when it starts, so move them elsewhere first.",
+			shell.Path(c.Host.WALDir))
+	}
+	return text
 }
 
 func (c cluster) marker(r role) string {
