@@ -20,6 +20,7 @@ spec:
     command: [etcd, --data-dir=/host/data, "--advertise-client-urls=%s"]
     args: [--trusted-ca-file=/host/ca.pem, --cert-file=/host/root.pem, --key-file=/host/root-key.pem,
       --experimental-initial-corrupt-check, --experimental-watch-progress-notify-interval=5s, "--election-timeout=$(TIMEOUT)"]
+    env: [{name: ETCD_LISTEN_PEER_URLS, value: "http://localhost:1"}, {name: ETCD_PROXY, value: "off"}]
     volumeMounts: [{name: host, mountPath: /host}]
   volumes: [{name: host, hostPath: {path: %q}}]
 `
@@ -39,6 +40,7 @@ var _ = Describe("check --local", Label("cli", "etcd"), func() {
 		p.expectExit(ctx, 0)
 		Expect(p.report().Backup.Warnings).To(ContainElement(ContainSubstring(
 			"does not have --experimental-initial-corrupt-check or --experimental-watch-progress-notify-interval.")))
+		Expect(p.report().Backup.Warnings).To(ContainElement(MatchRegexp(`has no setting for ETCD_PROXY in \S+, and would ignore it`)))
 		Expect(p.report().Backup.Taken.Member).To(Equal("m1"))
 	})
 

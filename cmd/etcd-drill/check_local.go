@@ -48,9 +48,7 @@ func (c *checkCommand) resolveLocal(ctx context.Context, args []string, flags *p
 	if err != nil {
 		return "", err
 	}
-	if member.Startup != nil {
-		c.backup = spec.WithMemberFlags(c.backup, member.Startup.Flags)
-	}
+	c.backup = spec.WithMemberSettings(c.backup, spec.MemberSettings(member.Configured()))
 	if err := c.useCertificates(member.Client, flags); err != nil {
 		return "", err
 	}

@@ -29,11 +29,11 @@ type Startup struct {
 	Source string
 	// Unit is set if Kind is FromUnit.
 	Unit *Unit
-	// Flags lists the flags on etcd's command line, each as NAME=VALUE. etcd parses them even if it has a configuration file.
-	Flags []string
 
 	values  settings          // with host paths
 	origins map[string]string // by flag name, such as "ETCD_NAME in /etc/default/etcd"; missing for a default
+	// configured has all settings, including those that this package does not read.
+	configured Configured
 	// shadowed lists the origins of the variables whose flags are on the command line too.
 	shadowed []string
 	// initialCluster is the value of --initial-cluster. It is not among values, because it does not describe the member.
@@ -63,10 +63,11 @@ func newStartup(args []word, variables map[string]word, hostPath func(string) (s
 		}
 	}
 	flags := parseFlags(args)
+	s.configured.Others = configuredVariables(args, variables)
 	s.discovery = findDiscovery(flags, variables)
 	s.initialCluster = cmp.Or(flags[flagInitialCluster].text, variables[variableOf(flagInitialCluster)].text)
 	for _, flag := range slices.Sorted(maps.Keys(flags)) {
-		s.Flags = append(s.Flags, flag+"="+flags[flag].text)
+		s.configured.Flags = append(s.configured.Flags, flag+"="+strings.ReplaceAll(flags[flag].text, unknownValue, "0"))
 		if flag == flagInitialCluster || flag == flagClusterState {
 			s.joinFlags = append(s.joinFlags, flag)
 		}
@@ -89,7 +90,7 @@ func newStartup(args []word, variables map[string]word, hostPath func(string) (s
 	if err != nil {
 		return nil, err
 	}
-	fromFile.Flags = s.Flags
+	fromFile.configured.Flags = s.configured.Flags
 	return fromFile, nil
 }
 
@@ -101,6 +102,7 @@ func startupFromFile(path string) (*Startup, error) {
 	}
 	s := &Startup{Kind: FromConfigFile, Source: shell.Path(path), values: values, origins: map[string]string{}}
 	s.discovery = findDiscoveryInFile(path)
+	s.configured = configuredInFile(path)
 	s.initialCluster = values[flagInitialCluster]
 	delete(values, flagInitialCluster)
 	for flag := range values {

@@ -116,13 +116,16 @@ func (h host) readUnit(ctx context.Context, p properties) (s *Startup, runsEtcd 
 		s, err = newStartup(c.args, c.variables, u.configPath)
 	}
 	if err == nil && !isEtcd {
-		s.Flags = nil // they may be the wrapper's own
+		s.configured.Flags = nil // they may be the wrapper's own
+		s.configured.Unseen = append(s.configured.Unseen, "the flags and variables that "+u.wrapper+" passes to etcd")
 	}
 	if errors.Is(err, errWrapped) {
 		s = &Startup{values: settings{flagConfigFile: "unknown"}}
+		s.configured.Unseen = []string{"its flags and its configuration file, whose path in " + u.Name + " may not be this host's"}
 	} else if err != nil {
 		u.err = fmt.Errorf("%w %s: %w", ErrBadUnit, u.Name, err)
 		s = &Startup{values: settings{}}
+		s.configured.Unseen = []string{"the settings in " + u.Name + ", which could not be read"}
 	}
 	s.Kind = FromUnit
 	s.Source = u.Name
