@@ -72,7 +72,7 @@ func (s *scanner) endsWithPartialWrite(content []byte, offset int) bool {
 // grewByWriting reports whether etcd's last write to the last file can have determined its size. That is so if the write has passed the
 // allocated space, or if etcd has given up that space to repair the file, of which it then keeps a copy (Repair in storage/wal).
 func (s *scanner) grewByWriting(content []byte) bool {
-	_, err := os.Lstat(s.files[s.file].Name() + ".broken")
+	_, err := os.Lstat(s.files[s.file].Name() + BrokenSuffix)
 	return len(content) >= FileBytes || err == nil
 }
 

@@ -11,6 +11,8 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/server/v3/lease/leasepb"
 	"google.golang.org/protobuf/proto"
+
+	"github.com/etcd-drill/etcd-drill/internal/etcdfile/wal"
 )
 
 // A restore with the old token gives the members their old IDs, and the new log soon reaches the backup's index in the same term.
@@ -41,6 +43,32 @@ func TestLeftoverFilesAreIgnored(t *testing.T) {
 	check(t, err)
 	if got := keysIn(t, result.File); got != "a" {
 		t.Errorf("got the keys %q, want only a", got)
+	}
+}
+
+// A torn record was never acknowledged, and etcd's repair removes the file's unused space without losing an entry.
+func TestTornAndRepairedWALsAreComplete(t *testing.T) {
+	t.Parallel()
+	l := newLog().put("a", "b")
+	for _, isRepaired := range []bool{false, true} {
+		dirs := []string{stopped(t, 1, l, l.last()), stopped(t, 2, l, l.last())}
+		for _, dir := range dirs {
+			path := filepath.Join(dir, firstFile)
+			content, err := os.ReadFile(path)
+			check(t, err)
+			torn, start, _, err := wal.Tear(content, 1)
+			check(t, err)
+			if isRepaired {
+				check(t, os.WriteFile(path+wal.BrokenSuffix, torn, 0o600))
+				torn = torn[:start]
+			}
+			check(t, os.WriteFile(path, torn, 0o600))
+		}
+		result, err := replayed(t, Options{}, dirs...)
+		check(t, err)
+		if got := keysIn(t, result.File); got != "a b" || !result.Complete {
+			t.Errorf("repaired %t: got the keys %q and %+v, want a complete result", isRepaired, got, result)
+		}
 	}
 }
 
