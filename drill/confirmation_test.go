@@ -61,6 +61,7 @@ func omissions() map[string][]omission {
 		"full-disk":     {diskIsSlow},
 		"fail-disk":     {diskIsSlow},
 		"lose-power":    {survives, diskWorks},
+		"tear-log":      {survives, {ignored: overwriting, want: "does not contain the torn record"}},
 		"lose-node":     {{ignored: losing, want: "is still running"}},
 		"wipe":          {survives, {ignored: deleting, want: "still exists"}},
 		"unlink":        {{ignored: deleting, want: "still exists"}},
@@ -161,6 +162,8 @@ func TestFaultWithoutEffectHasNoVerdict(t *testing.T) {
 		"flags":                {fault: "lose-power", ignored: misbehaving, want: "did not apply the fault"},
 		"step":                 {scenario: "steps: [lose-power: all, heal: all]", ignored: misbehaving, want: "did not apply the fault"},
 		"step for a partition": {scenario: "steps: [partition: m1, heal: all]", ignored: filtering, want: "can still reach"},
+		"flags for a repair":   {fault: "tear-log", ignored: repairing, want: "no repair was observed"},
+		"step for a repair":    {scenario: "steps: [tear-log: all, heal: all]", ignored: repairing, want: "no repair was observed"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			runtime, opts := ignoringOptions(t)
@@ -172,7 +175,8 @@ func TestFaultWithoutEffectHasNoVerdict(t *testing.T) {
 			}
 			if c.ignored == filtering {
 				s.Members = 3
-			} else {
+			}
+			if c.ignored == misbehaving {
 				runtest.RequireFaultyDisks(t.Context(), t, opts)
 			}
 			runtime.ignored.Store(&c.ignored)

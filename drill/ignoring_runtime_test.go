@@ -2,6 +2,8 @@ package drill_test
 
 import (
 	"context"
+	"io"
+	"path/filepath"
 	"sync/atomic"
 	"time"
 
@@ -24,6 +26,8 @@ const (
 	overwriting action = "overwrite"
 	expiring    action = "certificate"
 	resetting   action = "reset"
+	// If this is ignored, the copy that etcd makes of a torn WAL file appears to be empty.
+	repairing action = "WAL repair"
 	// If this is ignored, a fixed delay is replaced with one of a millisecond.
 	timing action = "fixed delay"
 )
@@ -101,6 +105,13 @@ type ignoringDisk struct {
 
 func (d *ignoringDisk) CopyTo(ctx context.Context, to harness.Disk) error {
 	return d.localDisk.CopyTo(ctx, to.(*ignoringDisk).localDisk)
+}
+
+func (d *ignoringDisk) Fetch(ctx context.Context, path string, w io.Writer) error {
+	if filepath.Ext(path) != ".broken" {
+		return d.localDisk.Fetch(ctx, path, w)
+	}
+	return d.runtime.perform(repairing, func() error { return d.localDisk.Fetch(ctx, path, w) })
 }
 
 func (d *ignoringDisk) Put(ctx context.Context, path, file string) error {

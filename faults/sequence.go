@@ -30,6 +30,7 @@ func (s sequence) Traits() Traits {
 		combined.Answers = combined.Answers && traits.Answers
 		combined.Bearable = combined.Bearable && traits.Bearable
 		degrades = degrades && traits.Degrades()
+		combined.TearsWAL = (combined.TearsWAL || traits.TearsWAL) && !combined.Destroys
 		combined.Pauses = combined.Pauses || traits.Pauses
 		combined.FaultyDisks = combined.FaultyDisks || traits.FaultyDisks
 		combined.SlowNetwork = combined.SlowNetwork || traits.SlowNetwork

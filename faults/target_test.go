@@ -102,7 +102,7 @@ func TestParse(t *testing.T) {
 	}
 	want := `unknown fault "meteor": choose one of ` +
 		`crash-loop, damage, damage-log, damage-values, expire-cert, fail-disk, full-disk, hang-disk, isolate, kill, lag, lose-node, ` +
-		`lose-power, lossy-network, partition, pause, roll, slow-disk, slow-network, stop, wipe`
+		`lose-power, lossy-network, partition, pause, roll, slow-disk, slow-network, stop, tear-log, wipe`
 	if err.Error() != want {
 		t.Errorf("got error %q, want %q", err, want)
 	}

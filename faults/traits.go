@@ -19,6 +19,9 @@ type Traits struct {
 	Damages bool
 	// SparesWAL reports whether a fault that destroys data leaves the victims' write-ahead logs intact.
 	SparesWAL bool
+	// TearsWAL reports whether the victims are left with an incomplete record at the end of their write-ahead logs. Heal confirms that etcd
+	// has removed it, so call Heal even if the victims were restarted by other means.
+	TearsWAL bool
 	// Flushes reports whether the victims write all applied entries to their databases before they exit.
 	Flushes bool
 	// ComesBack reports whether the victims keep running and rejoin the cluster as soon as the fault is healed.

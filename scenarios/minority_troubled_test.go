@@ -24,8 +24,8 @@ var _ = Describe("a degraded minority", Label("etcd", "disaster:minority-trouble
 
 			Expect(etcd.Finish().Verdict).To(BeIntact())
 		},
-		Entry("it needs a Raft snapshot, or is killed at every start", Label("fault:lag", "fault:crash-loop"),
-			faults.Lag(faults.Minority), faults.CrashLoop(faults.Minority)),
+		Entry("it needs a Raft snapshot, is killed at every start, or has a torn WAL", Label("fault:lag", "fault:crash-loop", "fault:tear-log"),
+			faults.Lag(faults.Minority), faults.CrashLoop(faults.Minority), faults.TearLog(faults.Minority)),
 		Entry("its disk hangs, is full, fails or is slow",
 			Label(needsFaultyDisks, "fault:hang-disk", "fault:full-disk", "fault:fail-disk", "fault:slow-disk"),
 			faults.HangDisk(faults.Minority), faults.FullDisk(faults.Minority), faults.FailDisk(faults.Minority), faults.SlowDisk(faults.Minority)),

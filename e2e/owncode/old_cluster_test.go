@@ -76,6 +76,8 @@ func TestCorrectDataMatchesTheOldCluster(t *testing.T) {
 	}{
 		{"compaction", restoreThrough(applyDeltas), "backup: a; writes: 300; compact; writes: 50; wipe: all; restore: a", ""},
 		{"corrupt WAL", restoreThrough(applyDeltas), "backup: a; writes: 100; damage-log: all; restore: a", ""},
+		{"torn WAL", restoreThrough(applyDeltas), "backup: a; writes: 100; tear-log: all; restore: a", ""},
+		{"repaired WAL", restoreThrough(applyDeltas), "backup: a; writes: 50; tear-log: all; heal: all; writes: 50; wipe: all; restore: a", ""},
 		{"older with deltas", restoreThrough(applyDeltas), "backup: a; writes: 50; writes: pause; backup: b; restore: a", ""},
 		{"same backup twice", restoreThrough(applyDeltas), wipe + "restore: a; writes: 20; restore: a", ""},
 		{"second backup", restoreThrough(slowly(applyDeltas)), wipe + "restore: a; backup: b; writes: 50; restore: b", "is shorter"},

@@ -159,8 +159,10 @@ func (a *applicationRehearsal) restart(ctx context.Context) (err error) {
 	if rec.Plan, err = d.PlanRestart(rec.Outage); err != nil {
 		return err
 	}
-	rec.Restored, err = d.Follow(ctx, rec.Plan, a.cluster)
-	return err
+	if rec.Restored, err = d.Follow(ctx, rec.Plan, a.cluster); err != nil {
+		return err
+	}
+	return d.ConfirmRepairs(ctx, rec.Outage)
 }
 
 func (a *applicationRehearsal) Judge(ctx context.Context, runErr error) error {
