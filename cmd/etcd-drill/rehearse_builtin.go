@@ -95,6 +95,9 @@ func reasonToSkip(s drill.Spec, machine explore.Machine) string {
 	if i := slices.IndexFunc(machine.EtcdVersions, verify.LacksBump); bumps && i >= 0 {
 		return fmt.Sprintf("etcd %s cannot bump the revision", machine.EtcdVersions[i])
 	}
+	if i := slices.IndexFunc(machine.EtcdVersions, verify.RefusesAddWhileDown); i >= 0 && addsStrictlyWhileDown(s, parsed.Steps) {
+		return fmt.Sprintf("etcd %s adds no member while another one is down", machine.EtcdVersions[i])
+	}
 	if !slices.ContainsFunc(parsed.Steps, func(step scenario.Step) bool { return step.Request == scenario.RequestFillLog }) {
 		return ""
 	}

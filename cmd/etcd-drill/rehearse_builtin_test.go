@@ -48,9 +48,13 @@ func TestBuiltinSuiteIsValidAndSkipsOnlyWhatCannotRun(t *testing.T) {
 	lacking := harness.ErrUnsupported
 	unprivileged := harness.Abilities{Isolate: lacking, Cut: lacking, LoseMachine: lacking, FaultyDisks: lacking, SlowNetwork: lacking}
 	needRoot := []string{"builtin/deposed-leader.yaml", "builtin/disk-failures.yaml"}
+	addsWhileDown := []string{"builtin/add-while-down.yaml"}
 	for version, want := range map[string][]string{
-		"3.5.21": slices.Concat(needRoot, []string{"builtin/raft-snapshot.yaml"}),
-		"3.6.4":  needRoot,
+		"3.4.45": slices.Concat(addsWhileDown, needRoot, []string{"builtin/raft-snapshot.yaml"}),
+		"3.5.21": slices.Concat(addsWhileDown, needRoot, []string{"builtin/raft-snapshot.yaml"}),
+		"3.5.30": slices.Concat(needRoot, []string{"builtin/raft-snapshot.yaml"}),
+		"3.6.10": slices.Concat(addsWhileDown, needRoot),
+		"3.6.11": needRoot,
 		"3.7.5":  needRoot,
 	} {
 		r, flags := scenarioCommand(t, nil, "--scenario", "builtin")

@@ -43,6 +43,14 @@ func LacksBump(version string) bool {
 	return lacks
 }
 
+// RefusesAddWhileDown reports whether strict-reconfig-check makes an etcd version reject every new member while a member is down (etcd
+// issue 21640, mayAddMember in server/etcdserver/server.go). It returns false if the version is unknown.
+func RefusesAddWhileDown(version string) bool {
+	minor, _, isKnown := parseRelease(version)
+	_, lacks := backports{"3.5.30", "3.6.11"}.firstWith(version)
+	return lacks || isKnown && minor < 5
+}
+
 // RefusesCompactedHash reports whether an etcd version rejects a HashKV request for the revision at which it was compacted (etcd pull
 // requests 16047 and 16048). It returns false if the version is unknown.
 func RefusesCompactedHash(version string) bool {
