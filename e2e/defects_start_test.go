@@ -1,0 +1,24 @@
+package e2e
+
+import (
+	"fmt"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+)
+
+var _ = Describe("an etcd with a defect that needs a torn WAL or many keys at a start", Label("cli", "defects", "full"), func() {
+	DescribeTable("fails the built-in suite", func(ctx SpecContext, name string, want wantFinding) {
+		u := processUser()
+		u.env = append(u.env, "DEFECT="+name)
+		p := u.run("rehearse", "--scenario", "builtin/torn-wal.yaml", "--etcd", etcdWithDefects(ctx))
+		p.expectExit(ctx, 1)
+		Expect(p.report().Verdict.Findings).To(ContainElement(findingOf(name, want)))
+		AddReportEntry(defectEntry, fmt.Sprintf("| `%s` | `%s` |\n", name, want.kind))
+	},
+		Entry("a WAL repair that fails", "repair-fails", wantFinding{verify.Ended, "failed to repair WAL"}),
+		Entry("an index that is rebuilt only in part", "index-first-chunk", wantFinding{verify.Rewound, ""}),
+	)
+})
