@@ -8,8 +8,6 @@ import (
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
-
-	"github.com/etcd-drill/etcd-drill/internal/report"
 )
 
 var _ = Describe("the examples of mistakes", Label("etcd", "scenario", "full"), func() {
@@ -94,7 +92,8 @@ var _ = Describe("restore-corrupt with the user's commands", Label("etcd", "scen
 			run := u.run("rehearse", append(commands(u, savePlain, restore), "--scenario", "builtin/recovery/corrupt-backup.yaml")...)
 			run.expectExit(ctx, 0)
 			run.expectNothingLeft(ctx)
-			Expect(report.Warnings(run.report())).To(ContainElement(ContainSubstring(warning)))
+			Expect(run.Out).To(gbytes.Say("Warning: .*" + warning))
+			Expect(run.report().Scenario.Steps).To(HaveEach(HaveField("Missed", "")))
 		},
 		Entry("warns of a script that skips the hash check", unchecked, "accepted a backup with a wrong checksum"),
 		Entry("warns of a script that hangs", restore+" || sleep 3600", "is not a refusal"),

@@ -38,10 +38,14 @@ func PlainText(output string) string {
 	}, output)
 }
 
+// goroutineTraces matches the stacks with which the output of a crashed Go program ends.
+var goroutineTraces = regexp.MustCompile(`(?s)\ngoroutine \d+ [^\n]*:\n.*\n\t[^\n]*\s*$`)
+
 // LastLines returns the last n lines of a script's output that can explain a failure, as plain text. MovedToEtcdutl replaces etcdctl's
 // help.
 func LastLines(output []byte, n int) []string {
 	text := snapshotHelp.ReplaceAllLiteralString(PlainText(string(output)), "["+MovedToEtcdutl+"]\n")
+	text = goroutineTraces.ReplaceAllLiteralString(text, "")
 	lines := slices.DeleteFunc(strings.Split(strings.TrimRight(text, " \t\n"), "\n"), nonFatalLogLine.MatchString)
 	start := max(len(lines)-n, 0)
 	// etcdctl prints its usage after an error, which can push the error out of the last lines.

@@ -44,3 +44,10 @@ func TestLastLinesArePlainText(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestLastLinesQuoteAPanicInsteadOfItsStack(t *testing.T) {
+	output := "restoring\npanic: invalid page\n\ngoroutine 1 [running]:\nmain.main()\n\tmain.go:7 +0x25\n"
+	if got := LastLines([]byte(output), 1); len(got) != 1 || got[0] != "panic: invalid page" {
+		t.Errorf("got %q; want the panic's message", got)
+	}
+}
