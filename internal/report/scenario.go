@@ -39,7 +39,7 @@ type ScenarioStep struct {
 	Done      bool          `json:"done"` // false if the run stopped during the step
 	// Actions describes the changes that an upgrade or a downgrade has started, in order.
 	Actions []string `json:"actions,omitempty"`
-	// Observed describes what each member did in a start step, or what the restore did with each copy in a restore-corrupt step.
+	// Observed describes what members did with wrong data or a torn WAL, or what the restore did with each corrupt copy of a backup.
 	Observed []string `json:"observed,omitempty"`
 	// Unobserved is set if the step disrupted the cluster while the writers were paused, so that its gap in writes is unknown.
 	Unobserved bool `json:"unobserved,omitempty"`

@@ -52,6 +52,7 @@ func (e *engine) restoreCorrupt(ctx context.Context, step scenario.Step) error {
 	t.timeout = phase.OwnCodeTimeout(t.origin.after.SizeBytes)
 	if own, isOwn := e.restorer.(ownRestorer); isOwn {
 		t.code = &own.code
+		e.hasTriedOwnCode = true
 	}
 	missed, err := t.run(ctx, step)
 	err = errors.Join(err, writable.RemoveAll(dir))
@@ -104,7 +105,7 @@ func (t *corruptTrial) run(ctx context.Context, step scenario.Step) (missed stri
 	if accepted == nil {
 		return "", err
 	}
-	return fmt.Sprintf("%s accepted %s. Verify the backup's checksum, and report an error if it is wrong. Do not pass --skip-hash-check "+
+	return fmt.Sprintf("%s accepted %s. Make the restore report an error for a corrupt backup, and do not pass --skip-hash-check "+
 		"for a snapshot", t.name(), strings.Join(accepted, ", and ")), err
 }
 
@@ -160,7 +161,8 @@ func (t *corruptTrial) tryCorruptions(ctx context.Context, reference verify.Data
 		case attempt.refusal != "":
 			observed = fmt.Sprintf("refused %s: %s", corruption.text, attempt.refusal)
 		case isUnneeded:
-			observed = fmt.Sprintf("restored the right data from %s, so the corrupt part of that file was not needed", corruption.text)
+			observed = "restored the right data from " + corruption.text + ", so the corrupt part of that file was not needed, and no " +
+				"refusal was tested"
 		default:
 			accepted = append(accepted, corruption.text)
 		}

@@ -21,6 +21,7 @@ func (e *engine) noteTear(fault faults.Injury, v faults.Victim) {
 // confirmRepairs follows the start of the named members. It waits until those with a torn WAL have repaired it.
 func (e *engine) confirmRepairs(ctx context.Context, names []string) error {
 	h := e.history
+	var repaired []string
 	group, ctx := errgroup.WithContext(ctx)
 	for _, m := range e.members(names) {
 		at := slices.IndexFunc(h.tears, func(i injury) bool { return i.victim.Disk() == m.Disk() })
@@ -31,6 +32,11 @@ func (e *engine) confirmRepairs(ctx context.Context, names []string) error {
 		torn.victim.Member = m // it may have a different build by now
 		h.tears = slices.Delete(h.tears, at, at+1)
 		group.Go(func() error { return torn.Heal(ctx, torn.victim) })
+		repaired = append(repaired, m.Name()+" repaired its torn WAL")
 	}
-	return group.Wait()
+	if err := group.Wait(); err != nil {
+		return err
+	}
+	e.step().Observed = append(e.step().Observed, repaired...)
+	return nil
 }
