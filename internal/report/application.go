@@ -142,7 +142,7 @@ func (a *Application) evidence() *verify.UserCheck {
 }
 
 func (a *Application) answer() answer {
-	out := answer{Question: "App recovered?", Class: a.result(), More: a.Leased.Lines()}
+	out := answer{Question: questionApplication, Class: a.result(), More: a.Leased.Lines()}
 	switch out.Class {
 	case Passed:
 		out.Short = "YES"

@@ -281,7 +281,7 @@ func (c BenchConfiguration) spread() Range[time.Duration] {
 // WhyNotPassed returns a one-line explanation for a drill that did not pass.
 func WhyNotPassed(r Report) string {
 	if r.Result() == Failed && len(r.Verdict.Findings) > 0 {
-		return oneLine(findingText(r.Verdict.Findings[0]))
+		return oneLine(findingLabel(r.Verdict.Findings[0]) + ": " + r.Verdict.Findings[0].Text)
 	}
 	return r.reason()
 }

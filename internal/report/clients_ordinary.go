@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 )
@@ -22,9 +21,6 @@ func ordinarySample(measurements []ledger.Measurement) (sum *ledger.Sample) {
 }
 
 const ordinaryLabel = "one ordinary client"
-
-// ordinaryDiffers explains the ordinary client's failures next to the gap.
-const ordinaryDiffers = "This can differ from the gap: each request waits up to 5s for one member, but any member ends the gap."
 
 // ordinaryFacts returns what the ordinary client saw. That it saw no failure means nothing if it was not running during a fault, or if
 // it was stopped before its requests could time out.
@@ -44,41 +40,21 @@ func (r Report) ordinaryFacts() []fact {
 	return []fact{{Label: ordinaryLabel, Value: text}}
 }
 
-// ordinaryNotes says why the ordinary client's failures can differ from the gap, if the result shows that they do.
-func (r Report) ordinaryNotes() []string {
-	c := r.Clients
-	if hasFailures := c != nil && c.Ordinary != nil && len(c.Ordinary.Failures) > 0; !hasFailures || !r.showsGap() {
-		return nil
-	}
-	if (longestOf(c.Ordinary.Failures).Length() - c.LongestGap.Duration).Abs() < time.Second {
-		return nil
-	}
-	return []string{ordinaryDiffers}
-}
-
 func longestOf(periods []ledger.Failures) ledger.Failures {
 	return slices.MaxFunc(periods, func(a, b ledger.Failures) int { return cmp.Compare(a.Length(), b.Length()) })
 }
 
-// sharesText returns the shares of the reads and of the writes that failed, without a share of 0.
+// sharesText says how many of the reads and of the writes failed, unless none did.
 func sharesText(s ledger.Sample) string {
 	var shares []string
 	add := func(requests ledger.Requests, noun string) {
 		if requests.Failed > 0 {
-			shares = append(shares, formatShare(requests.Failed, requests.Sent)+" of "+pluralize(requests.Sent, noun))
+			shares = append(shares, fmt.Sprintf("%d of %s", requests.Failed, pluralize(requests.Sent, noun)))
 		}
 	}
 	add(s.Reads, "read")
 	add(s.Writes, "write")
 	return strings.Join(shares, " and ")
-}
-
-// formatShare formats a positive share in whole percent, rounded down.
-func formatShare(part, whole int64) string {
-	if 100*part < whole {
-		return "<1%"
-	}
-	return fmt.Sprintf("%d%%", 100*part/whole)
 }
 
 // failuresText says for how long, and after which step, requests kept failing in the longest of the periods.

@@ -177,9 +177,9 @@ func TestClientLinesClaimOnlyWhatWasSeen(t *testing.T) {
 	}{
 		"failures after a fault": {
 			gapOf3s(ledger.Measurement{Ordinary: failing, Disruptions: []ledger.Period{periodAt(2.1, 2.9)}}),
-			"28% of 50 reads and 40% of 50 writes failed, for at least 5.9s after step 2 (kill: leader)", "unanswered",
+			"14 of 50 reads and 20 of 50 writes failed, for at least 5.9s after step 2 (kill: leader)", "unanswered",
 		},
-		"no failure": {gapOf3s(ledger.Measurement{Ordinary: served}), "none of 100 requests failed", ordinaryDiffers},
+		"no failure": {gapOf3s(ledger.Measurement{Ordinary: served}), "none of 100 requests failed", "after step"},
 		"pending requests": {
 			gapOf3s(ledger.Measurement{Ordinary: &ledger.Sample{Reads: served.Reads, Pending: 6}}), "latency", ordinaryLabel,
 		},

@@ -171,7 +171,7 @@ func (r Report) clientLines() []string {
 			lines[0] += "; " + text
 		}
 	}
-	return labelLines("Clients:", append(lines, r.ordinaryNotes()...))
+	return labelLines("Clients:", lines)
 }
 
 // electionFacts returns the number of elections, the sequence of leaders, and the longest time without one.
@@ -184,7 +184,9 @@ func (c *Clients) electionFacts() []fact {
 			if i > 0 && j == 0 { // not counted as an election
 				name += " (after a recovery)"
 			}
-			leaders = append(leaders, name)
+			if len(leaders) == 0 || leaders[len(leaders)-1] != name { // the count of elections shows that a leader was elected again
+				leaders = append(leaders, name)
+			}
 		}
 	}
 	if len(leaders) == 0 {

@@ -73,6 +73,7 @@ func (r Report) hazards() []verify.Finding {
 		problem, _, _ := strings.Cut(f.Text, ". ")
 		isNewerBackup := r.Runbook.Better != nil && strings.HasPrefix(f.Text, r.Runbook.Better.Name)
 		repeatsAnswer := f.Text == verify.MovedToEtcdutl && r.answerContains(problem)
+		repeatsAnswer = repeatsAnswer || r.hasOnlyReusedID() && strings.Contains(problem, "--initial-cluster-token")
 		return isNewerBackup && explainsLoss || repeatsAnswer
 	})
 }

@@ -14,15 +14,20 @@ func (s *Scenario) missedExpectations() (texts []string) {
 		return nil
 	}
 	for i, step := range s.Steps {
-		switch {
-		case step.Missed == "":
-		case step.Line > 0:
-			texts = append(texts, fmt.Sprintf("step %d (line %d, %s): %s", i+1, step.Line, step.Text, step.Missed))
-		default:
-			texts = append(texts, fmt.Sprintf("step %d (%s): %s", i+1, step.Text, step.Missed))
+		if step.Missed != "" {
+			texts = append(texts, s.position(i)+": "+step.Missed)
 		}
 	}
 	return texts
+}
+
+// position refers to the step with the given index.
+func (s *Scenario) position(i int) string {
+	step := s.Steps[i]
+	if step.Line > 0 {
+		return fmt.Sprintf("step %d (line %d, %s)", i+1, step.Line, step.Text)
+	}
+	return fmt.Sprintf("step %d (%s)", i+1, step.Text)
 }
 
 // expectationTargets returns the target for the scenario's missed expectations, if there are any.
@@ -40,7 +45,7 @@ func (r Report) expectationAnswers() []answer {
 	if len(missed) == 0 {
 		return nil
 	}
-	return []answer{{Question: "As expected?", Short: "NO", Text: missed[0], Class: Failed, More: missed[1:]}}
+	return []answer{{Question: questionExpected, Short: "NO", Text: missed[0], Class: Failed, More: missed[1:]}}
 }
 
 // setTargets returns the targets that the user has set with flags or settings.

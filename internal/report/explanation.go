@@ -23,10 +23,21 @@ func (r Report) explainedShort() string {
 	switch {
 	case r.dataCorrupt() && !r.onlyCompares(): // otherwise the cluster may have been restored from a different backup
 		return "CORRUPT"
-	case keepsData && r.Verdict.Compared.Keys > 0:
+	case keepsData && r.Verdict.Compared.Keys > 0, r.ownCodeReusedID():
 		return "PARTLY"
 	}
 	return "NO"
+}
+
+// hasOnlyReusedID reports whether the members have the right data, and the recovery has failed only because they have the old IDs.
+func (r Report) hasOnlyReusedID() bool {
+	return r.explanation().Is(verify.ConditionReusedID) && r.membersCheckPassed()
+}
+
+// ownCodeReusedID reports whether the user's restore code has reused a cluster ID. That is checked only after its data has matched.
+func (r Report) ownCodeReusedID() bool {
+	e := r.explanation()
+	return e.Is(verify.ConditionOwnCode) && e.Explains(verify.Finding{Kind: verify.StaleID})
 }
 
 // uncountedLoss describes a loss that the count of lost writes would understate, or returns "".

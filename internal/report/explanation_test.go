@@ -70,13 +70,14 @@ func TestConsequencesAreFolded(t *testing.T) {
 			t.Errorf("want the next step and the separate problem, but not the consequence, in:\n%s", shown)
 		}
 	}
-	if !strings.Contains(text.String(), "changed data (1)") || !strings.Contains(folded, "a consequence") {
-		t.Errorf("want the consequence counted in the text and folded in the page:\n%s\n%s", text.String(), folded)
+	if !strings.Contains(folded, "changed data (1)") || !strings.Contains(folded, "a consequence") {
+		t.Errorf("want the consequence counted and folded in the page:\n%s", folded)
 	}
 }
 
 func TestWrongMemberListIsNotChangedData(t *testing.T) {
-	got := strings.Join(explainedFailure(verify.ConditionMembership, "").findingLines(), "\n")
+	tables := view{Report: explainedFailure(verify.ConditionMembership, "")}.FindingTables()
+	got := tables[len(tables)-1].Folded
 	if !strings.Contains(got, "wrong member list (1)") || strings.Contains(got, "changed data") {
 		t.Errorf("got %q, want a wrong member list and no changed data", got)
 	}

@@ -1,7 +1,11 @@
 package report
 
 import (
+	"cmp"
+	"fmt"
 	"slices"
+	"strconv"
+	"strings"
 
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
@@ -60,3 +64,76 @@ func (r Report) unusedBackupNotice() string {
 	}
 	return "The backup was not used: the cluster resumed from its old data."
 }
+
+// maxShownFindings is the maximum number of lines about findings in the text form.
+const maxShownFindings = 10
+
+// findingLines returns one line for each group of findings with the same kind, outcome and remedy, most severe first. It omits what the
+// answers already say, and what follows from that.
+func (r Report) findingLines() []string {
+	r = r.withoutInconsistency()
+	findings, _ := r.splitFindings()
+	if r.outcome() == verify.Inconclusive && r.Failure == "" && len(findings) > 0 {
+		findings = findings[1:] // the first one is already shown as the reason
+	}
+	if r.outcome() == verify.Damaged || r.Failure != "" { // either ends a run early, which leaves checks without evidence
+		findings = slices.DeleteFunc(findings, func(f verify.Finding) bool { return f.Kind == verify.NoEvidence })
+	}
+	unlisted := r.Verdict.FindingCount - len(r.Verdict.Findings)
+	var lines []string
+	for len(findings) > 0 {
+		first := findings[0]
+		others := slices.DeleteFunc(slices.Clone(findings), func(f verify.Finding) bool {
+			return f.Kind == first.Kind && f.Outcome == first.Outcome && f.Do == first.Do
+		})
+		moreFollow := len(others) > 0 || unlisted > 0
+		if len(lines) == maxShownFindings-1 && moreFollow { // keep the last line for the count of the remaining findings
+			unlisted += len(findings)
+			break
+		}
+		if more := len(findings) - len(others) - 1; more > 0 {
+			lines = append(lines, fmt.Sprintf("  %s (and %d more)", r.findingText(first), more))
+		} else if !r.answerShows(first) {
+			lines = append(lines, "  "+r.findingText(first))
+		}
+		findings = others
+	}
+	if unlisted > 0 {
+		lines = append(lines, fmt.Sprintf("  and %d more (see verdict.json)", unlisted))
+	}
+	return lines
+}
+
+// answerShows reports whether the answer to "Would it come back?" has a finding's text, member and key.
+func (r Report) answerShows(f verify.Finding) bool {
+	_, text := cutPosition(oneLine(f.Text))
+	answer := r.recoveryAnswer().Text
+	hasKey := f.Key == "" || strings.Contains(answer, quotedKey(f))
+	return r.answerContains(text) && strings.Contains(answer, f.Member) && hasKey
+}
+
+// findingText formats a finding with its label, member and key. It omits the step if the answer has the same one.
+func (r Report) findingText(f verify.Finding) string {
+	text := oneLine(f.Text)
+	shown, _ := cutPosition(r.recoveryAnswer().Text)
+	if position, rest := cutPosition(text); position == shown {
+		sentence, more := cutSentence(rest)
+		problem, cause, _ := shortenChain(sentence)
+		text = strings.TrimSuffix(cmp.Or(cause, problem)+". "+more, ". ")
+	}
+	return findingLabel(f) + ": " + text
+}
+
+// findingLabel returns a finding's label, member and key.
+func findingLabel(f verify.Finding) string {
+	label := verify.KindLabel(f.Kind)
+	if f.Member != "" {
+		label += " on " + f.Member
+	}
+	if f.Key != "" {
+		label += ", key " + quotedKey(f)
+	}
+	return label
+}
+
+func quotedKey(f verify.Finding) string { return strconv.Quote(string(f.Key)) }

@@ -67,7 +67,7 @@ func TestFailureShowsProblemBeforeRemedy(t *testing.T) {
 	const want = `
 Would it come back?  UNKNOWN   backup is truncated
                                file: /b/a.db
-                               Use another backup
+                               Next: Use another backup
                                Run ` + "`etcd-drill inspect DIR`" + ` to find one
 How long?`
 	if got := textAt(t, r, 0); !strings.Contains(got, want) {

@@ -70,7 +70,7 @@ func (j *Job) problem() string {
 }
 
 func (j *Job) answer() answer {
-	a := answer{Question: "Did the job finish?", Short: "YES", Class: j.result(), Text: "saved " + j.File}
+	a := answer{Question: questionJob, Short: "YES", Class: j.result(), Text: "saved " + j.File}
 	switch {
 	case j.Failure != "":
 		a.Short = "NO"

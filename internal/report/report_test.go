@@ -196,3 +196,23 @@ func TestWriteErrors(t *testing.T) {
 		}
 	}
 }
+
+func TestEveryFailureStartsWithTheProblemAndANextStep(t *testing.T) {
+	aborted := abortedDrill()
+	aborted.Failure = "recover: boot restored cluster: wait for a leader: timed out"
+	for want, r := range map[string]report.Report{
+		"acknowledged, but not there":    damagedDrill(),
+		"  wait for a leader: timed out": aborted,
+		"RPO MISSED":                     lossyDrill().Hold(goals(time.Minute, 0, 1000)),
+		"RTO not measured":               unmeasuredDrill().Hold(goals(time.Minute, 0, 0)),
+	} {
+		lines := strings.Split(text(t, r, report.Style{}), "\n")
+		if !strings.Contains(lines[2], want) || !strings.Contains(strings.Join(lines[3:8], "\n"), " Next: ") {
+			t.Errorf("want %q below the result, and then a next step:\n%s", want, strings.Join(lines, "\n"))
+		}
+	}
+	page := render(t, func(w io.Writer) error { return report.WriteHTML(w, report.Page{Report: aborted}) })
+	if !strings.Contains(page, aborted.Failure) {
+		t.Error("the HTML report lacks the chain of causes")
+	}
+}

@@ -102,6 +102,9 @@ func (r Report) checkLines() []string {
 	}
 	names := map[string][]string{}
 	for _, row := range r.waived() {
+		if row.Reason == verify.QuorumKept.Text() { // it only repeats what the user has asked for
+			continue
+		}
 		if names[row.Reason] == nil {
 			reasons = append(reasons, row.Reason)
 		}

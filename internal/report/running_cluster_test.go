@@ -8,7 +8,7 @@ import (
 )
 
 func TestInconsistentClusterHeadline(t *testing.T) {
-	headline := "Your running cluster is inconsistent: member c differs from a and b. Act on this first."
+	headline := "Your running cluster is inconsistent: member c differs from a and b. Fix this first."
 	r := backupSample()
 	r.Verdict.Outcome = verify.Damaged
 	r.Verdict.FindingCount = 1
@@ -17,7 +17,8 @@ func TestInconsistentClusterHeadline(t *testing.T) {
 	if err := WriteText(&text, r, Style{}); err != nil {
 		t.Fatal(err)
 	}
-	want := "\nFAILED\n" + headline + "\nWould it come back?  YES       5 keys on 3 of 3 members, checksums match\n"
+	want := "\nFAILED\n" + strings.Replace(headline, ". ", "\nNext:                ", 1) +
+		"\nWould it come back?  YES       5 keys on 3 of 3 members, checksums match\n"
 	if !strings.Contains(text.String(), want) || strings.Count(text.String(), "inconsistent") != 1 {
 		t.Errorf("want %q in:\n%s", want, text.String())
 	}

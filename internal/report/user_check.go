@@ -30,7 +30,7 @@ func (c *OwnCheck) evidence() *verify.UserCheck {
 
 func (c *OwnCheck) answer() answer {
 	a := answer{
-		Question: "Your own check?",
+		Question: questionOwnCheck,
 		Short:    "YES",
 		Text:     "the check passed",
 		Class:    c.result(),

@@ -135,13 +135,13 @@ func (v Verdict) explainMemberLists(incidents []Incident) *Explanation {
 	return &Explanation{
 		Condition:    ConditionMembership,
 		Text:         lists[0].Text,
-		Next:         checkBuild,
+		Next:         CheckBuild,
 		Consequences: []Kind{Missing, Changed, NoEvidence},
 	}
 }
 
-// checkBuild is the next step if etcd-drill ran every command itself.
-const checkBuild = "Keep the run directory, which has the members' logs, and repeat the test with a different etcd build."
+// CheckBuild is the next step if etcd-drill ran every command itself.
+const CheckBuild = "Keep the run directory, which has the members' logs, and repeat the test with a different etcd build."
 
 // explainReusedID explains a run in which nothing but the IDs is wrong.
 func (v Verdict) explainReusedID() *Explanation {

@@ -121,7 +121,7 @@ func (j *judge) explainMixed(v Verdict) *Explanation {
 	}
 	e.Text = "the members form one cluster but have different data: " + strings.Join(revisions, ", ")
 	if j.ev.Runbook == nil {
-		e.Next = checkBuild
+		e.Next = CheckBuild
 	}
 	return e
 }
@@ -186,7 +186,7 @@ func (j *judge) explainChanged(v Verdict) *Explanation {
 	e := &Explanation{
 		Condition:    ConditionChanged,
 		Text:         "the stored data differs: " + f.Text,
-		Next:         checkBuild,
+		Next:         CheckBuild,
 		Loss:         j.olderLoss("missing or changed"),
 		Consequences: []Kind{NoEvidence},
 	}

@@ -17,7 +17,7 @@ func (v Verdict) explainLostWrites(isExternal bool) *Explanation {
 	e := &Explanation{
 		Condition:    ConditionLostWrites,
 		Text:         "acknowledged writes were lost: " + f.Text,
-		Next:         checkBuild,
+		Next:         CheckBuild,
 		Consequences: []Kind{Lost, Missing, NoEvidence},
 	}
 	if isExternal {
@@ -39,7 +39,7 @@ func explainNotServing(incidents []Incident) *Explanation {
 		return nil
 	}
 	f := incidents[i].Findings[0]
-	e := &Explanation{Condition: ConditionNotServing, Text: incidents[i].Text, Next: cmp.Or(f.Do, checkBuild)}
+	e := &Explanation{Condition: ConditionNotServing, Text: incidents[i].Text, Next: cmp.Or(f.Do, CheckBuild)}
 	switch f.Kind {
 	case StaleID:
 		e.Condition = ConditionReusedID
