@@ -23,7 +23,7 @@ jobs:
       - run: echo "back after $RTO"
         env:
           RTO: ${{ steps.drill.outputs.rto }}
-      - uses: actions/upload-artifact@v6
+      - uses: actions/upload-artifact@b7c566a772e6b6bfb58ed0dc250532a479d7789f # v6.0.0
         if: always()
         with:
           name: drill
@@ -40,7 +40,7 @@ jobs:
         with:
           backup: backup.db
           rto: 2m
-      - uses: actions/upload-artifact@v6
+      - uses: actions/upload-artifact@b7c566a772e6b6bfb58ed0dc250532a479d7789f # v6.0.0
         if: always()
         with:
           name: backup

@@ -16,15 +16,15 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with:
           persist-credentials: false
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with:
           repository: etcd-drill/etcd-drill
           path: etcd-drill
           persist-credentials: false
-      - uses: actions/setup-go@v6
+      - uses: actions/setup-go@924ae3a1cded613372ab5595356fb5720e22ba16 # v6.5.0
         with:
           go-version-file: go.mod
           cache-dependency-path: "**/go.sum"
@@ -32,7 +32,7 @@ jobs:
       # etcd-drill is not part of etcd's go.work, and may need a newer Go than etcd does.
       - run: GOWORK=off GOTOOLCHAIN=auto make -C etcd-drill build
       - run: etcd-drill/build/etcd-drill rehearse --scenario builtin --etcd ./bin --runtime process --out suite
-      - uses: actions/upload-artifact@v6
+      - uses: actions/upload-artifact@b7c566a772e6b6bfb58ed0dc250532a479d7789f # v6.0.0
         if: failure()
         with:
           name: suite
