@@ -134,7 +134,7 @@ func TestReleasedImageMatchesDockerfile(t *testing.T) {
 
 func TestReleaseUsesModuleGoVersion(t *testing.T) {
 	want := submatches(t, `^go (\d+\.\d+)`, "../go.mod")[0] + ".x"
-	for _, workflow := range []string{"release.yml", "ci.yml"} {
+	for _, workflow := range []string{"release.yml", "ci.yml", "nightly.yml"} {
 		if got := submatches(t, `go-version: (\S+)`, "../.github/workflows/"+workflow)[0]; got != want {
 			t.Errorf("%s builds with Go %s, want %s", workflow, got, want)
 		}
