@@ -22,6 +22,8 @@ type Trial struct {
 const (
 	TrialEmptyDirectory = "restore-empty-directory"
 	TrialKeyOrder       = "status-key-order"
+	TrialBumpFlags      = "restore-bump-flags"
+	TrialNoHash         = "save-no-hash"
 )
 
 // isKnownBug reports whether the releases of the trial's version break its promise.
@@ -32,6 +34,10 @@ func (t Trial) isKnownBug() bool {
 		return ok && minor < 5
 	case TrialKeyOrder: // bbolt checks the order since 1.3.7
 		return ok && (minor < 5 || minor == 5 && patch < 8)
+	case TrialBumpFlags: // etcdctl 3.4 has had both flags since 3.4.27, but ignores either one alone (clientv3/snapshot/v3_snapshot.go)
+		return ok && minor == 4 && patch >= 27
+	case TrialNoHash: // Save calls hasChecksum since 3.4.8 (clientv3/snapshot/v3_snapshot.go)
+		return ok && minor == 4 && patch < 8
 	}
 	return false
 }

@@ -49,3 +49,16 @@ func TestABrokenPromiseFailsUnlessTheReleaseIsKnownToBreakIt(t *testing.T) {
 		}
 	}
 }
+
+func TestKnownBugsOfEtcdctl34(t *testing.T) {
+	for name, fails := range map[string]map[string]bool{
+		TrialBumpFlags: {"3.4.26": true, "3.4.27": false, "3.4.45": false, "3.5.27": true, "": true},
+		TrialNoHash:    {"3.4.0": false, "3.4.7": false, "3.4.8": true, "3.5.0": true, "": true},
+	} {
+		for version, want := range fails {
+			if got := (Trial{Name: name, Version: version, Problem: "reported success"}).Fails(); got != want {
+				t.Errorf("%s in etcd %q: got Fails() = %t, want %t", name, version, got, want)
+			}
+		}
+	}
+}

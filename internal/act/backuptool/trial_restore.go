@@ -29,7 +29,7 @@ func restorePromises() []promise {
 		{"restore-skip-hash-check", "accept a wrong hash and a missing one with --skip-hash-check", restoreWithoutHashCheck},
 		{"restore-membership", "refuse a name or a peer URL that is not in --initial-cluster", restoreUnlistedMember},
 		{"restore-peer-urls", "accept several peer URLs for a member", restoreWithTwoPeerURLs},
-		{"restore-bump-flags", "refuse --bump-revision or --mark-compacted without the other", restoreWithHalfABump},
+		{verify.TrialBumpFlags, "refuse --bump-revision or --mark-compacted without the other", restoreWithHalfABump},
 	}
 }
 
