@@ -167,15 +167,45 @@ func TestBuildErrorsExplainWhatIsMissing(t *testing.T) {
 	}
 }
 
+func TestFailedBuildWithNewerGoNamesTheRemedy(t *testing.T) {
+	const compileError = "# google.golang.org/grpc\nserver.go:1:1: undefined: http2.TrailerPrefix"
+	for _, c := range []struct {
+		goVersion, output string
+		wantRemedy        bool
+	}{
+		{"go1.27.3", compileError, true},
+		{"go1.28rc1 X:nodwarf5", compileError, true},
+		{"go1.26.8", compileError, false},
+		{"go1.27.3", "go: module lookup disabled", false},
+	} {
+		// Like the go command, this script compiles other packages after the error.
+		script := fmt.Sprintf("#!/bin/sh\n[ $1 = env ] && echo '%s' && exit\necho \"$*\n%s\n%s\" >&2\nexit 1\n",
+			c.goVersion, c.output, strings.Repeat("net/http\n", keepBytes))
+		tools := t.TempDir()
+		if err := os.WriteFile(filepath.Join(tools, "go"), []byte(script), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		t.Setenv("PATH", tools)
+		_, err := Build(t.Context(), Request{Version: "3.6.13", CacheDir: t.TempDir()})
+		text := fmt.Sprint(err)
+		if !strings.Contains(text, c.output) || strings.Contains(text, "GOTOOLCHAIN=go1.26.0") != c.wantRemedy {
+			t.Errorf("%s: got %.300s, want %q and the remedy GOTOOLCHAIN: %t", c.goVersion, text, c.output, c.wantRemedy)
+		}
+		if !strings.Contains(text, "-tags=http2legacy") {
+			t.Errorf("%s: the build lacks the tag that etcd 3.6.13 needs with Go 1.27", c.goVersion)
+		}
+	}
+}
+
 func TestOutputCountsLinesAndKeepsTail(t *testing.T) {
 	o := &buildOutput{}
-	for _, part := range []string{strings.Repeat("x\n", keepBytes), "noi", "se\nlast", " words\n"} {
+	for _, part := range []string{strings.Repeat("go: x\n", keepBytes), "net/ht", "tp\nlast", " words\n"} {
 		if n, err := o.Write([]byte(part)); n != len(part) || err != nil {
 			t.Fatalf("got %d, %v, want a complete write", n, err)
 		}
 	}
 	last := strings.TrimSpace(string(o.text))
-	if o.lines.Load() != keepBytes+2 || !strings.HasSuffix(last, "x\nnoise\nlast words") || len(last) > keepBytes {
+	if o.lines.Load() != keepBytes+2 || !strings.HasSuffix(last, "go: x\nlast words") || len(last) > keepBytes {
 		t.Errorf("got %d lines and %d bytes ending in %q, want a full count and the tail", o.lines.Load(), len(last), last[len(last)-30:])
 	}
 }
