@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/etcdflag"
 )
 
 // EtcdArgs returns Spec.EtcdFlags as etcd's command-line arguments.
@@ -54,22 +56,18 @@ func (s Spec) MaxLogEntries(version string) uint64 {
 
 var (
 	etcdSetting = regexp.MustCompile(`^[a-z][a-z0-9-]*=\S+$`)
-	// reservedFlag matches the etcd flags that determine a member's identity, addresses, files and log. With other values, a drill could
-	// write outside its run directory, reach another cluster or misread the log.
-	reservedFlag = regexp.MustCompile(`^(name|data-dir|wal-dir|config-file|force-new-cluster|initial-(cluster|advertise).*|` +
-		`(listen|advertise|discovery|log).*|(peer-)?(cert-file|key-file|trusted-ca-file|client-cert-auth|auto-tls))=`)
-	// exposingFlag matches the other flags that send data elsewhere, serve it through a further API, or change who may connect.
+	// exposingFlag matches the unreserved flags that send data elsewhere, serve it through a further API, or change who may connect.
 	exposingFlag = regexp.MustCompile(`^(experimental-)?([a-z-]*(tracing|-file|skip-client-san|cert-allowed)[a-z-]*|` +
 		`enable-(pprof|v2|v2v3|grpc-gateway)|debug|proxy|cors|host-whitelist|socket-reuse-port|auth-token|cipher-suites)=`)
 )
 
 // CheckEtcdFlag validates one element of Spec.EtcdFlags.
 func CheckEtcdFlag(setting string) error {
+	name, _, _ := strings.Cut(setting, "=")
 	switch {
 	case !etcdSetting.MatchString(setting):
 		return fmt.Errorf("invalid etcd flag %q; use NAME=VALUE without spaces, for example snapshot-count=100", setting)
-	case reservedFlag.MatchString(setting):
-		name, _, _ := strings.Cut(setting, "=")
+	case etcdflag.IsReserved(name):
 		return fmt.Errorf("etcd's --%s cannot be changed, because etcd-drill manages the members' addresses, files and logs", name)
 	}
 	return nil

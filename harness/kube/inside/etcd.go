@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+	"github.com/etcd-drill/etcd-drill/internal/sys/etcdflag"
 	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
@@ -50,7 +51,7 @@ func (e *etcd) start(args, env []string) error {
 		return errors.New("etcd is already running")
 	}
 	cmd := exec.Command("etcd", args...) //nolint:noctx // runs until it receives a signal
-	cmd.Env = append(cmd.Environ(), env...)
+	cmd.Env = append(etcdflag.WithoutConflicts(cmd.Environ(), args), env...)
 	cmd.Stdout = os.Stdout
 	cmd.Stderr = os.Stderr
 	oomKills := oomKillCount()
@@ -144,6 +145,7 @@ func (s *server) run(w http.ResponseWriter, r *http.Request) error {
 	}
 	defer os.RemoveAll(inputDir) //nolint:errcheck // only frees space; the input is removed with the volume at the latest
 	cmd := exec.CommandContext(r.Context(), command[0], command[1:]...)
+	cmd.Env = etcdflag.WithoutConflicts(cmd.Environ(), command[1:])
 	cmd.Stdout = w
 	cmd.Stderr = w
 	cmd.WaitDelay = 5 * time.Second

@@ -1,0 +1,26 @@
+package inside
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+)
+
+// The agent inherits the variables of the image and of the pod template.
+func TestEtcdInheritsNoConflictingVariable(t *testing.T) {
+	dir := t.TempDir()
+	script := "#!/bin/sh\n" + `[ "${ETCD_DATA_DIR-unset} $ETCD_MAX_TXN_OPS $ETCD_VERIFY" = "unset 77 all" ]` + "\n"
+	if err := os.WriteFile(filepath.Join(dir, "etcd"), []byte(script), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("PATH", dir)
+	t.Setenv("ETCD_DATA_DIR", "/var/lib/etcd")
+	t.Setenv("ETCD_MAX_TXN_OPS", "77")
+	var e etcd
+	if err := e.start([]string{"--data-dir=/disk/data"}, []string{"ETCD_VERIFY=all"}); err != nil {
+		t.Fatal(err)
+	}
+	if <-e.proc.Exited; !e.proc.State.Success() {
+		t.Error("want etcd to get all variables except ETCD_DATA_DIR")
+	}
+}
