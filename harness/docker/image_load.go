@@ -99,9 +99,15 @@ func (r *Runtime) importImage(ctx context.Context, ref, contentDigest string, wr
 	return nil
 }
 
-// readMessages reads and closes the response to a pull or import, either of which can still fail after HTTP status 200.
+// readMessages reads and closes the response to a pull or import, either of which can still fail after HTTP status 200. It calls
+// onProgress whenever a layer's state changes. The containerd image store repeats the state of a layer whose download has stalled.
 func readMessages(response io.ReadCloser, onProgress func()) error {
 	defer response.Close() //nolint:errcheck // read-only
+	type layerState struct {
+		status string
+		offset int64
+	}
+	layers := map[string]layerState{}
 	for decoder := json.NewDecoder(response); ; {
 		var message jsonstream.Message
 		switch err := decoder.Decode(&message); {
@@ -112,7 +118,14 @@ func readMessages(response io.ReadCloser, onProgress func()) error {
 		case message.Error != nil:
 			return message.Error
 		case !strings.HasPrefix(message.Status, "Retrying in"): // a countdown is not progress (moby's distribution/xfer/download.go)
-			onProgress()
+			state := layerState{status: message.Status}
+			if message.Progress != nil {
+				state.offset = message.Progress.Current
+			}
+			if layers[message.ID] != state {
+				layers[message.ID] = state
+				onProgress()
+			}
 		}
 	}
 }

@@ -46,7 +46,7 @@ func (r *Runtime) pullSpecified(ctx context.Context, ref string) error {
 	return err
 }
 
-// pull pulls an image with the encoded credentials, which may be empty. It calls onProgress for every progress message.
+// pull pulls an image with the encoded credentials, which may be empty. It calls onProgress whenever the pull has advanced.
 func (r *Runtime) pull(ctx context.Context, ref, auth string, onProgress func()) error {
 	stop := release.Tick(r.cfg.Progress, func(elapsed time.Duration) string { return fmt.Sprintf("pulling %s, %s elapsed", ref, elapsed) })
 	defer stop()

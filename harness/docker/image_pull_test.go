@@ -3,6 +3,7 @@ package docker
 import (
 	"encoding/base64"
 	"encoding/json"
+	"io"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -98,6 +99,28 @@ func TestBinariesThatNoContainerCanRun(t *testing.T) {
 		engine.arch = c.arch
 		if reason, err := runtimeOn(t, api, dir).PlatformMismatch(t.Context()); err != nil || (reason != "") != c.mismatch {
 			t.Errorf("%s: got %q, %v; want a reason: %t", name, reason, err, c.mismatch)
+		}
+	}
+}
+
+func TestOnlyAChangeIsProgress(t *testing.T) {
+	const (
+		first  = `{"id": "a", "status": "Downloading", "progressDetail": {"current": 1, "total": 9}}`
+		later  = `{"id": "a", "status": "Downloading", "progressDetail": {"current": 2, "total": 9}}`
+		other  = `{"id": "b", "status": "Downloading", "progressDetail": {"current": 5, "total": 9}}`
+		retry  = `{"id": "a", "status": "Retrying in 5 seconds"}`
+		finish = `{"id": "b", "status": "Download complete"}`
+	)
+	for stream, want := range map[string]int{
+		first + first + first:          1,
+		first + other + first + other:  2,
+		first + retry + first:          1,
+		first + later + other + finish: 4,
+	} {
+		got := 0
+		check(t, readMessages(io.NopCloser(strings.NewReader(stream)), func() { got++ }))
+		if got != want {
+			t.Errorf("got progress %d times, want %d for %s", got, want, stream)
 		}
 	}
 }
