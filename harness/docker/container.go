@@ -38,8 +38,9 @@ func (s *site) create(ctx context.Context, spec containerSpec) (testcontainers.C
 		return nil, err
 	}
 	var host *container.HostConfig // set by HostConfigModifier for the PreCreates hook
+	image := cmp.Or(spec.image, s.image)
 	request := testcontainers.ContainerRequest{
-		Image:      cmp.Or(spec.image, s.image),
+		Image:      image,
 		Name:       spec.name,
 		Entrypoint: []string{cmp.Or(spec.program, "etcd")},
 		Cmd:        spec.args,
@@ -47,6 +48,7 @@ func (s *site) create(ctx context.Context, spec containerSpec) (testcontainers.C
 		// Without explicit ports, testcontainers would publish the image's ports on all addresses.
 		ExposedPorts: []string{clientPortOf(spec.args) + "/tcp", peerPort + "/tcp"},
 		ConfigModifier: func(c *container.Config) {
+			c.Image = image // testcontainers may have added hub.image.name.prefix, but only the prepared image has been verified
 			c.User = s.user()
 			c.Env = slices.Concat(c.Env, etcdarch.Environment(s.runtime.facts.arch), spec.env)
 			c.NetworkDisabled = spec.offline // even the network mode "none" has a setup step that delays the start

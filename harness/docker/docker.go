@@ -81,6 +81,7 @@ type Runtime struct {
 	facts    engineFacts
 	images   *release.Stock[image]
 	leases   imageLeases
+	loaders  sync.Map      // an imageLoader for the name of each imported image
 	stall    time.Duration // how long the pull of an official image may make no progress
 
 	helperMu     sync.Mutex
@@ -161,7 +162,7 @@ func (r *Runtime) initProvider(ctx context.Context, selected dockerContext) erro
 	if err != nil {
 		return fmt.Errorf("prepare testcontainers: %w", err)
 	}
-	r.provider.SetClient(restrictedClient{Client: r.engine})
+	r.provider.SetClient(restrictedClient{Client: r.engine, runtime: r})
 	return nil
 }
 

@@ -11,7 +11,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/containerd/errdefs"
 	"github.com/moby/moby/api/types/network"
 	"github.com/moby/moby/client"
 	"github.com/testcontainers/testcontainers-go"
@@ -111,16 +110,25 @@ func newConnectError(ctx context.Context, host string, cause error) error {
 
 // restrictedClient is the Docker client for testcontainers. It prevents testcontainers from pulling images and from creating a network that
 // outlives the run.
-type restrictedClient struct{ *client.Client }
+type restrictedClient struct {
+	*client.Client
+	runtime *Runtime
+}
 
-// ImagePull pulls only the reaper's image, because Prepare has already pulled etcd's with progress reporting and a stall timeout. For
-// any other image, it returns an error that testcontainers does not retry.
-func (c restrictedClient) ImagePull(ctx context.Context, ref string, options client.ImagePullOptions) (client.ImagePullResponse, error) {
+// ImageInspect claims that every image exists, except for the reaper's, so that testcontainers pulls no other. Prepare has already provided
+// etcd's image, and testcontainers may ask for it with the prefix of a Docker Hub mirror.
+func (c restrictedClient) ImageInspect(
+	ctx context.Context, ref string, opts ...client.ImageInspectOption,
+) (client.ImageInspectResult, error) {
 	if strings.Contains(ref, reaperImage) {
-		return c.Client.ImagePull(ctx, ref, options)
+		return c.Client.ImageInspect(ctx, ref, opts...)
 	}
-	return nil, fmt.Errorf("image %s is missing from the container engine (either it was removed during the run, "+
-		"or the testcontainers setting hub.image.name.prefix changed its name): %w", ref, errdefs.ErrNotFound)
+	return client.ImageInspectResult{}, nil
+}
+
+// ContainerCreate creates a container with Runtime.createContainer.
+func (c restrictedClient) ContainerCreate(ctx context.Context, opts client.ContainerCreateOptions) (client.ContainerCreateResult, error) {
+	return c.runtime.createContainer(ctx, opts)
 }
 
 // NetworkList always returns the default bridge network. If testcontainers does not find that network, it creates one that outlives the run

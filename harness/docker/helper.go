@@ -39,7 +39,7 @@ func (r *Runtime) helperConfig(ctx context.Context, labels map[string]string, co
 	r.helperMu.Lock()
 	defer r.helperMu.Unlock()
 	if r.helperImage == "" {
-		image, err := r.loadOnce(ctx, "etcd-drill/program:", "etcd-drill", func(w io.Writer) error {
+		image, err := r.loadOnce(ctx, "etcd-drill/program:", "etcd-drill", func(ctx context.Context, w io.Writer) error {
 			archive := tar.NewWriter(w)
 			_, err := writeBinary(archive, r.cfg.Program, nil)
 			if err == nil {

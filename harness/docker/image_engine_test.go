@@ -189,6 +189,11 @@ func (e *imageEngine) container(w http.ResponseWriter, r *http.Request, path []s
 			w.WriteHeader(http.StatusBadRequest)
 			return
 		}
+		if e.refs[request.Image] == "" {
+			w.WriteHeader(http.StatusNotFound)
+			reply(w, map[string]string{"message": "No such image: " + request.Image})
+			return
+		}
 		binary := request.Entrypoint[0]
 		e.calls = append(e.calls, "run "+binary)
 		e.containers[r.URL.Query().Get("name")] = ""

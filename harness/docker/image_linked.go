@@ -25,5 +25,9 @@ func (r *Runtime) loadLinked(ctx context.Context) (ref string, err error) {
 	if err := r.cfg.Linked.Install(dir); err != nil {
 		return "", err
 	}
-	return r.loadDir(ctx, dir, "etcd "+r.cfg.Linked.Version)
+	ref, err = r.loadDir(ctx, dir, "etcd "+r.cfg.Linked.Version)
+	if err == nil {
+		r.loaders.Store(ref, imageLoader(r.loadLinked)) // instead of a loader for the temporary directory
+	}
+	return ref, err
 }

@@ -33,19 +33,22 @@ const imageDigestLength = 16
 // loadDir imports the binaries in dir as an image, unless the engine already has it, and returns the image name. The source describes the
 // binaries in progress messages.
 func (r *Runtime) loadDir(ctx context.Context, dir, source string) (string, error) {
-	return r.loadOnce(ctx, importedPrefix, source, func(w io.Writer) error { return writeRoot(ctx, w, dir) })
+	return r.loadOnce(ctx, importedPrefix, source, func(ctx context.Context, w io.Writer) error { return writeRoot(ctx, w, dir) })
 }
 
+// rootWriter writes a tar archive of an image's root file system.
+type rootWriter func(context.Context, io.Writer) error
+
 // loadOnce imports the root file system that write produces, unless the engine already has an image with the same content. It returns the
-// image name, which is prefix followed by a digest of the content. The image remains at least until the Runtime is closed.
+// image name, which is prefix followed by a digest of the content. Until the Runtime is closed, useImage can import it again.
 //
 // The digest includes the location of the leases, so that runs that cannot see each other's leases never share an image. The engine still
 // stores the same content only once.
-func (r *Runtime) loadOnce(ctx context.Context, prefix, source string, write func(io.Writer) error) (ref string, err error) {
+func (r *Runtime) loadOnce(ctx context.Context, prefix, source string, write rootWriter) (ref string, err error) {
 	hostname, _ := os.Hostname() // without it, the directory must do
 	digest := sha256.New()
 	digest.Write([]byte(hostname + ":" + r.cfg.CacheDir))
-	if err := write(digest); err != nil {
+	if err := write(ctx, digest); err != nil {
 		return "", err
 	}
 	sum := hex.EncodeToString(digest.Sum(nil))[:imageDigestLength]
@@ -58,6 +61,7 @@ func (r *Runtime) loadOnce(ctx context.Context, prefix, source string, write fun
 		return "", err
 	}
 	ref = prefix + sum
+	r.loaders.LoadOrStore(ref, imageLoader(func(ctx context.Context) (string, error) { return r.loadOnce(ctx, prefix, source, write) }))
 	if _, err := r.engine.ImageInspect(ctx, ref); !isNotFound(err) {
 		return ref, err
 	}
@@ -76,12 +80,12 @@ func (r *Runtime) loadOnce(ctx context.Context, prefix, source string, write fun
 
 // importImage creates an image from a root file system. This is a single request that has not changed since API 1.21 and also works on
 // Podman. It starts no container and needs neither the classic builder nor BuildKit.
-func (r *Runtime) importImage(ctx context.Context, ref, contentDigest string, write func(io.Writer) error) error {
+func (r *Runtime) importImage(ctx context.Context, ref, contentDigest string, write rootWriter) error {
 	body, writer := io.Pipe()
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		writer.CloseWithError(write(writer))
+		writer.CloseWithError(write(ctx, writer))
 	}()
 	defer func() {
 		body.CloseWithError(errors.New("the container engine stopped reading the image archive")) // unblocks the writer

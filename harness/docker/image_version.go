@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/moby/moby/api/types/container"
+	"github.com/moby/moby/client"
 
 	"github.com/etcd-drill/etcd-drill/harness/release"
 	"github.com/etcd-drill/etcd-drill/internal/sys/etcdarch"
@@ -22,11 +23,15 @@ const versionTimeout = time.Minute
 // imageTools returns the version of the image's etcd, which must match that of its restore tool. Image IDs are content hashes, so the
 // result is cached on disk by ID.
 func (r *Runtime) imageTools(ctx context.Context, ref string) (tools release.Tools, err error) {
-	inspected, err := r.engine.ImageInspect(ctx, ref)
-	if err != nil {
-		return tools, err
-	}
-	path := filepath.Join(r.cfg.CacheDir, "asked", strings.ReplaceAll(inspected.ID, ":", "-"))
+	err = r.useImage(ctx, ref, func(image client.ImageInspectResult) (err error) {
+		tools, err = r.toolsByID(ctx, image.ID)
+		return err
+	})
+	return tools, err
+}
+
+func (r *Runtime) toolsByID(ctx context.Context, id string) (tools release.Tools, err error) {
+	path := filepath.Join(r.cfg.CacheDir, "asked", strings.ReplaceAll(id, ":", "-"))
 	if cached, err := os.ReadFile(path); err == nil && len(cached) > 0 {
 		tools.Version, tools.Substitute, _ = strings.Cut(string(cached), " ")
 		return tools, nil
@@ -37,7 +42,7 @@ func (r *Runtime) imageTools(ctx context.Context, ref string) (tools release.Too
 	defer stop()
 	ctx, cancel := context.WithTimeoutCause(ctx, versionTimeout, fmt.Errorf("no response within %s", versionTimeout))
 	defer cancel()
-	tools, err = release.AskTools(func(binary, arg string) (string, error) { return r.runInImage(ctx, inspected.ID, binary, arg) })
+	tools, err = release.AskTools(func(binary, arg string) (string, error) { return r.runInImage(ctx, id, binary, arg) })
 	if err != nil {
 		return tools, err
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"os/exec"
+	"reflect"
 	"strings"
 	"testing"
 
@@ -66,4 +67,31 @@ func TestReaperThatCannotStartIsExplained(t *testing.T) {
 			t.Errorf("got %v, want ErrReaperOn with its remedy", err)
 		}
 	})
+}
+
+func TestMirrorDoesNotRenameThePreparedImage(t *testing.T) {
+	NeedEngine(t, nil)
+	t.Parallel()
+	inOwnProcess(t, []string{"TESTCONTAINERS_HUB_IMAGE_NAME_PREFIX=localhost/mirror/"}, func() {
+		s, _ := openSite(t, Config{})
+		created, err := s.create(t.Context(), containerSpec{name: s.name("m1"), labels: s.labels(), offline: true})
+		check(t, err)
+		inspected, err := created.Inspect(t.Context())
+		check(t, err)
+		if !strings.HasSuffix(inspected.Config.Image, s.image) || strings.Contains(inspected.Config.Image, "mirror/") {
+			t.Errorf("got the image %s, want %s", inspected.Config.Image, s.image)
+		}
+	})
+}
+
+// An update of testcontainers can add a setting that changes a drill.
+func TestManualListsEveryTestcontainersSetting(t *testing.T) {
+	page, err := os.ReadFile("../../docs/ci.md")
+	check(t, err)
+	config, _ := reflect.TypeFor[testcontainers.TestcontainersConfig]().FieldByName("Config")
+	for field := range config.Type.Fields() {
+		if name, _, _ := strings.Cut(field.Tag.Get("properties"), ","); !strings.Contains(string(page), "`"+name+"`") {
+			t.Errorf("docs/ci.md does not list %s. Decide whether a drill honors it", name)
+		}
+	}
 }
