@@ -176,16 +176,11 @@ func (r *Runtime) discardImage(ctx context.Context, ref string) error {
 // DropImages removes the images that etcd-drill has imported into the engine. It returns an error for each image that is still in use by a
 // container.
 func (r *Runtime) DropImages(ctx context.Context) error {
-	found, err := r.engine.ImageList(ctx, client.ImageListOptions{Filters: make(client.Filters).Add("label", labelImage)})
-	if err != nil {
-		return fmt.Errorf("list imported images: %w", err)
-	}
-	var errs []error
-	for _, image := range found.Items {
-		for _, tag := range image.RepoTags {
-			if _, err := r.engine.ImageRemove(ctx, tag, client.ImageRemoveOptions{PruneChildren: true}); err != nil {
-				errs = append(errs, fmt.Errorf("remove image %s: %w", tag, err))
-			}
+	images, err := r.importedImages(ctx)
+	errs := []error{err}
+	for _, image := range images {
+		if _, err := r.engine.ImageRemove(ctx, image.ref, client.ImageRemoveOptions{PruneChildren: true}); err != nil {
+			errs = append(errs, fmt.Errorf("remove image %s: %w", image.ref, err))
 		}
 	}
 	return errors.Join(errs...)
