@@ -48,6 +48,20 @@ func (r Report) expectationAnswers() []answer {
 	return []answer{{Question: questionExpected, Short: "NO", Text: missed[0], Class: Failed, More: missed[1:]}}
 }
 
+// nextForExpectation returns the next step for the first expectation that was missed. There must be one.
+func (s *Scenario) nextForExpectation() string {
+	step := s.Steps[slices.IndexFunc(s.Steps, func(step ScenarioStep) bool { return step.Missed != "" })]
+	switch {
+	case strings.HasPrefix(step.Text, "start:"):
+		return "Compare the steps with the table in docs/mistakes.md. Change the earlier steps, or expect the outcome that was observed."
+	case strings.Contains(step.Text, "leader"):
+		return "Check whether an earlier step has stopped or moved the leader. Change that step, or remove the expectation."
+	case step.Text == "expect: writes":
+		return `End the alarm or the fault first, with a step such as "request: alarm-disarm" or "heal: all", or remove the expectation.`
+	}
+	return "Change the earlier steps so that they have this effect, or remove the expectation."
+}
+
 // setTargets returns the targets that the user has set with flags or settings.
 func (r Report) setTargets() []Target {
 	return slices.DeleteFunc(slices.Clone(r.Targets), func(t Target) bool { return t.Name == TargetExpect })

@@ -122,7 +122,7 @@ func (r Report) nextForTarget(t Target) string {
 func (r Report) defaultNext(a answer) string {
 	switch a.Question {
 	case questionExpected:
-		return "If this behavior is acceptable, change the step. Otherwise, change the cluster's settings or the earlier steps."
+		return r.Scenario.nextForExpectation()
 	case questionApplication:
 		return "Read your application's logs from the time of the recovery."
 	case questionOwnCheck:

@@ -107,20 +107,18 @@ func (e *engine) observeWrong(ctx context.Context) ([]mistake.Observation, error
 // recordOutcome adds the observations to the step. A result must not read as if etcd had prevented what it has allowed, so that also
 // causes a warning.
 func (e *engine) recordOutcome(step scenario.Step, observations []mistake.Observation) error {
-	var missed, harmful []string
+	var harmful []string
 	for i, m := range e.wrong.Members() {
 		seen := observations[i]
-		label := fmt.Sprintf("%s: %s", m.Name(), cmp.Or(seen.Outcome, "crashed"))
+		outcome := cmp.Or(seen.Outcome, "crashed")
+		label := fmt.Sprintf("%s: %s", m.Name(), outcome)
 		e.step().Observed = append(e.step().Observed, label+". It "+seen.Text)
-		if seen.Outcome != step.Outcome {
-			missed = append(missed, label)
+		if seen.Outcome != step.Outcome && e.step().Missed == "" {
+			e.step().Missed = fmt.Sprintf("the outcome for %s was %q instead of %q. It %s", m.Name(), outcome, step.Outcome, seen.Text)
 		}
 		if seen.Outcome != scenario.Refused && seen.Outcome != scenario.Joined {
 			harmful = append(harmful, label)
 		}
-	}
-	if missed != nil {
-		e.step().Missed = fmt.Sprintf("the outcome was not %q (%s)", step.Outcome, strings.Join(missed, ", "))
 	}
 	if harmful == nil {
 		return nil

@@ -55,7 +55,7 @@ func Examine(ctx context.Context, worker offline.Worker, code string, requests [
 	}
 	if isOnlyFirst := len(filled) == 1 && filled[0].Name == requests[0].Name; len(empty) > 0 && !isOnlyFirst {
 		text := fmt.Sprintf("%s reported success, but put nothing in the data directory of %s", code, english.WordSeries(empty, "and"))
-		return nil, verify.OwnCodeFailure(verify.NotRestored, text, fillAllOrFirst)
+		return nil, verify.OwnCodeFailure(verify.NotRestored, text, "Fill the data directory that the code is given. "+fillAllOrFirst)
 	}
 	return filled, checkOneCluster(code, filled)
 }

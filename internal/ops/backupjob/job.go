@@ -114,7 +114,7 @@ func (j *job) run(ctx context.Context) (err error) {
 	}
 	if j.Upload != "" {
 		if err := j.upload(ctx, j.result.File); err != nil {
-			return fmt.Errorf("%w. The backup was kept, and no older backup was deleted after it. Fix the upload, and repeat the command", err)
+			return fmt.Errorf("%w. The backup was kept, and no older backup was deleted after it. See the output of that command above", err)
 		}
 		j.result.Uploaded = true
 	}
