@@ -32,7 +32,7 @@ type sender struct {
 // identify returns the sender of an accepted connection. All members connect from the same address, and TLS hides their names, so it
 // looks for the process that has the other socket.
 func (w *network) identify(conn net.Conn) (sender, error) {
-	inode, err := remoteInode(conn)
+	inode, err := remoteInode(conn, lookUpSocket)
 	if err != nil {
 		return sender{}, err
 	}
@@ -59,22 +59,40 @@ func (w *network) identify(conn net.Conn) (sender, error) {
 	if hasSocket("self", inode) {
 		return sender{}, nil
 	}
-	if _, err := remoteInode(conn); err != nil { // it was closed during the search
+	if _, err := remoteInode(conn, lookUpSocket); err != nil { // it was closed during the search
 		return sender{}, err
 	}
 	return sender{}, errStranger
 }
 
-// remoteInode returns the inode of the socket at the other end of a local connection.
-func remoteInode(conn net.Conn) (uint64, error) {
-	addresses := " " + tableAddress(conn.RemoteAddr()) + " " + tableAddress(conn.LocalAddr()) + " "
+// socketLookup returns the inode of the TCP socket with the given addresses, or 0 if no process has that socket.
+type socketLookup func(local, remote *net.TCPAddr) (uint64, error)
+
+// remoteInode returns the inode of the socket at the other end of a local connection. It searches socketTable only if lookup fails,
+// because the kernel walks the sockets of the whole machine for each read of that file.
+func remoteInode(conn net.Conn, lookup socketLookup) (uint64, error) {
+	local := conn.RemoteAddr().(*net.TCPAddr)
+	remote := conn.LocalAddr().(*net.TCPAddr)
+	inode, err := lookup(local, remote)
+	if err != nil {
+		inode, err = searchSocketTable(local, remote)
+	}
+	if err == nil && inode == 0 {
+		return 0, errSenderGone
+	}
+	return inode, err
+}
+
+// searchSocketTable is a socketLookup that needs no netlink.
+func searchSocketTable(local, remote *net.TCPAddr) (uint64, error) {
+	addresses := " " + tableAddress(local) + " " + tableAddress(remote) + " "
 	const attempts = 3 // the kernel can skip a line if other sockets are closed between two reads
 	for range attempts {
 		if inode, err := findInode(addresses); err != nil || inode != 0 {
 			return inode, err
 		}
 	}
-	return 0, errSenderGone
+	return 0, nil
 }
 
 // findInode returns the inode in the line of socketTable that has the given local and remote addresses. It returns 0 if no process has
@@ -99,9 +117,8 @@ func findInode(addresses string) (uint64, error) {
 }
 
 // tableAddress formats an IPv4 TCP address as socketTable does.
-func tableAddress(address net.Addr) string {
-	tcp := address.(*net.TCPAddr)
-	return fmt.Sprintf("%08X:%04X", binary.NativeEndian.Uint32(tcp.IP.To4()), tcp.Port)
+func tableAddress(address *net.TCPAddr) string {
+	return fmt.Sprintf("%08X:%04X", binary.NativeEndian.Uint32(address.IP.To4()), address.Port)
 }
 
 // hasSocket reports whether the process with the given directory in /proc has the socket open.
