@@ -2,6 +2,7 @@ package main
 
 import (
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -128,4 +129,20 @@ func TestHelpMentionsFaultFlagOnlyIfCommandHasIt(t *testing.T) {
 		t.Error("rehearse does not list --lose-node-command")
 	}
 	helpOf(t, "check", "--lose-node-command", "true", "--help") // released command lines must still parse
+}
+
+// A reader must be able to look up the flags of an example on the same screen.
+func TestShortHelpDescribesTheFlagsOfItsExamples(t *testing.T) {
+	flagName := regexp.MustCompile(`\s--([a-z][a-z-]*)`)
+	for _, cmd := range documentedCommands(newRoot()) {
+		examples := cmd.Example
+		if cmd.Name() == "rehearse" { // the first commands in the tutorial and in own-recovery.md
+			examples += " --keys --backup-command --restore-command"
+		}
+		for _, match := range flagName.FindAllStringSubmatch(examples, -1) {
+			if flag := cmd.Flags().Lookup(match[1]); flag != nil && flag.Hidden {
+				t.Errorf("%s --help does not describe --%s", cmd.Name(), flag.Name)
+			}
+		}
+	}
 }
