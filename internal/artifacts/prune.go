@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/harness"
@@ -125,18 +126,26 @@ func (f Folder) isOldComparison(runID string, before time.Time) bool {
 	return ReadJSON(f.Comparison(), &comparison) == nil && comparison.RunID == runID
 }
 
-// Size returns the total size of the files under a path. Unreadable files are ignored.
+// Size returns the total size of the files under a path, without their holes, which take no disk space. Unreadable files are ignored.
 func Size(path string) (total int64) {
 	_ = filepath.WalkDir(path, func(_ string, entry fs.DirEntry, err error) error {
 		if err != nil {
 			return nil //nolint:nilerr // count the remaining files
 		}
 		if info, err := entry.Info(); err == nil && info.Mode().IsRegular() {
-			total += info.Size()
+			total += sizeWithoutHoles(info)
 		}
 		return nil
 	}) // the callback never returns an error
 	return total
+}
+
+func sizeWithoutHoles(info fs.FileInfo) int64 {
+	const blockBytes = 512 // the unit of st_blocks; see stat(2)
+	if stat, ok := info.Sys().(*syscall.Stat_t); ok {
+		return min(info.Size(), stat.Blocks*blockBytes)
+	}
+	return info.Size()
 }
 
 // KeptData lists the data directories and backup copies that remain in the directory of a run or a comparison.
