@@ -2,6 +2,7 @@ package report
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -247,5 +248,22 @@ func TestTimelineStartsAfterPreparation(t *testing.T) {
 	}
 	if lanes := line.phases(r); len(lanes) != 1 || lanes[0].Name != PhaseRecover {
 		t.Errorf("got phases %+v, want only %v", lanes, PhaseRecover)
+	}
+}
+
+// The recovery time excludes the drill's own work before a runbook, so the axis has the first write that much later than the result.
+func TestTimelineShowsTheTimeThatARunbookIsNotChargedFor(t *testing.T) {
+	r, transitions := quorumLossDrill()
+	r.Runbook = new(verify.ExternalRecovery)
+	r.Phases = slices.Insert(r.Phases, 1, Phase{Name: PhaseRecover, StartedAt: second(55), Duration: 25 * time.Second})
+	for signalAt, want := range map[float64]string{
+		50:    "recover: phase 55-80",
+		50.01: "recover: phase 55-80",
+		53:    "recover: untimed 55-58, phase 58-80",
+	} {
+		r.RTO.SignalAt = second(signalAt)
+		if got := laneText(newTimeline(r, transitions).phases(r)[1]); got != want {
+			t.Errorf("with a recovery time from second %g: got %q, want %q", signalAt, got, want)
+		}
 	}
 }
