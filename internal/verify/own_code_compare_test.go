@@ -247,3 +247,13 @@ func TestCompareMembersNamesTheDifference(t *testing.T) {
 		}
 	}
 }
+
+func TestCompareNamesALostCompaction(t *testing.T) {
+	r := resultFor(newStore())
+	r.Before = newStore().with(func(s *store) { s.compacted = 4 }).database()
+	r.After = r.Before
+	f := findingOf(t, new(verify.OwnCode).Compare(r))
+	if f.Kind != verify.Outdated || !strings.Contains(f.Text, "compaction to revision 4") || strings.Contains(f.Text, "revision 5") {
+		t.Errorf("got %+v, want an outdated backup that lacks the compaction, and no comparison of equal revisions", f)
+	}
+}
