@@ -122,7 +122,7 @@ func (s Spec) withDisaster() Spec {
 	}
 	filled := d.In(s)
 	for _, f := range fields() {
-		if f.isSet(s) {
+		if f.isSet(&s) {
 			f.in(&filled).Set(f.in(&s))
 		}
 	}

@@ -91,16 +91,18 @@ func fields() []field {
 	}
 }
 
-// decisionFor returns applied, ignored or refused. A field that is not set counts as applied.
-func (f field) decisionFor(s Spec) decision {
-	switch d := decision(strings.ReplaceAll(f.decisions, " ", "")[s.entry()]); {
-	case !f.isSet(s), d == withBackup && s.RouteOrDefault().NeedsSource():
-		return applied
-	case d == withBackup:
-		return ignored
-	default:
-		return d
+// decisionAt returns the field's entry in the table.
+func (f field) decisionAt(e entry) decision {
+	for _, d := range []byte(f.decisions) {
+		if d == ' ' {
+			continue
+		}
+		if e == 0 {
+			return decision(d)
+		}
+		e--
 	}
+	return refused // a test checks that every row is complete
 }
 
 // in returns the field of the given spec.
@@ -110,16 +112,19 @@ func (f field) in(s *Spec) reflect.Value {
 }
 
 // isSet reports whether the field asks for anything, which a zero value and a default do not.
-func (f field) isSet(s Spec) bool {
-	value := f.in(&s)
+func (f field) isSet(s *Spec) bool {
+	value := f.in(s)
 	if _, only, isForValue := strings.Cut(f.name, "="); isForValue {
 		return value.String() == only
+	}
+	if value.IsZero() {
+		return false
 	}
 	defaults := DefaultSpec()
 	defaults.Route = recovery.RouteRestore
 	defaults.Survivors = Graceful
 	defaults.RestoreMembers = s.Members
-	return !value.IsZero() && !value.Equal(f.in(&defaults))
+	return !value.Equal(f.in(&defaults))
 }
 
 // isNeeded reports whether the spec would be invalid with the field's default. The user could not follow a warning about such a field.
@@ -128,9 +133,17 @@ func (f field) isNeeded(s Spec) bool {
 	return s.Check() != nil
 }
 
-// fieldsThatAre returns the fields that are set and have the given decision.
-func (s Spec) fieldsThatAre(d decision) []field {
-	return slices.DeleteFunc(fields(), func(f field) bool { return f.decisionFor(s) != d })
+// fieldsThatAre returns the fields that are set, and are either ignored or refused, as want specifies. It consults the table before the
+// spec, because reflection is slow, and a hunt checks thousands of specs.
+func (s Spec) fieldsThatAre(want decision) []field {
+	at := s.entry()
+	return slices.DeleteFunc(fields(), func(f field) bool {
+		d := f.decisionAt(at)
+		if d == withBackup && !s.RouteOrDefault().NeedsSource() {
+			d = ignored
+		}
+		return d != want || !f.isSet(&s)
+	})
 }
 
 // checkFields returns an error for the first field that the spec's entry point refuses.
