@@ -16,6 +16,8 @@ type (
 	// verdict.json and report.json. Early is set if the run has no evidence to verify, and Older if its evidence predates format 3.
 	Judgement = artifacts.Judgement
 	// Pruned is the result of Prune: the number of run directories (Folders) and of Bytes removed.
+	//
+	// Deprecated: it serves etcd-drill itself, and is not meant for other programs.
 	Pruned = artifacts.Pruned
 )
 
