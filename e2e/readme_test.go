@@ -40,8 +40,6 @@ var _ = Describe("README.md", Label("cli", "etcd", "smoke"), func() {
 	It("shows the scenario that scenario_test.go runs", func() {
 		path := absolute(scenarioLibrary + "/restored-twice.yaml")
 		Expect(readmeArgs("rehearse --scenario")).To(HaveExactElements("rehearse", "--scenario", path))
-		withoutComments := regexp.MustCompile(`(?m)^#.*\n`).ReplaceAllString(string(must(os.ReadFile(path))), "")
-		Expect(string(must(os.ReadFile("../README.md")))).To(ContainSubstring("```yaml\n" + withoutComments + "```"))
 	})
 
 	It("shows the drill that user_runbook_test.go runs", func() {

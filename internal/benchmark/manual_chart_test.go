@@ -42,7 +42,7 @@ func publishedRestoreTimes(t *testing.T) (rows []restoreTime) {
 	return rows
 }
 
-func TestChartInTheREADME(t *testing.T) {
+func TestChartInTheManual(t *testing.T) {
 	const (
 		left      = 170.0
 		top       = 80
