@@ -44,6 +44,7 @@ func (n unresponsiveNode) Logs(context.Context) (io.ReadCloser, error) {
 }
 
 func TestTimeoutIsARuntimeFailureIfTheLogIsUnreachable(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		logsErr       error
 		runtimeFailed bool
@@ -53,10 +54,13 @@ func TestTimeoutIsARuntimeFailureIfTheLogIsUnreachable(t *testing.T) {
 		"runtime without logs":   {Unsupported("no logs"), false},
 		"unreachable API server": {errors.New("connection refused"), true},
 	} {
-		m := &Member{node: unresponsiveNode{logsErr: c.logsErr}}
-		_, err := m.AwaitLed(t.Context(), time.Nanosecond)
-		if !errors.Is(err, context.DeadlineExceeded) || errors.Is(err, ErrRuntime) != c.runtimeFailed {
-			t.Errorf("%s: got %v, want a timeout that wraps ErrRuntime: %t", name, err, c.runtimeFailed)
-		}
+		t.Run(name, func(t *testing.T) {
+			t.Parallel() // each case waits for a probe to time out
+			m := &Member{node: unresponsiveNode{logsErr: c.logsErr}}
+			_, err := m.AwaitLed(t.Context(), time.Nanosecond)
+			if !errors.Is(err, context.DeadlineExceeded) || errors.Is(err, ErrRuntime) != c.runtimeFailed {
+				t.Errorf("got %v, want a timeout that wraps ErrRuntime: %t", err, c.runtimeFailed)
+			}
+		})
 	}
 }

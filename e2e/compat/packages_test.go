@@ -22,7 +22,7 @@ var (
 )
 
 func TestEachPackageDocumentsWhetherItIsPublic(t *testing.T) {
-	out, err := exec.CommandContext(t.Context(), "go", "list", "-f", "{{if ne .Name \"main\"}}{{.Dir}}{{end}}", "../../...").Output()
+	out, err := exec.CommandContext(t.Context(), "go", "list", "-find", "-f", "{{if ne .Name \"main\"}}{{.Dir}}{{end}}", "../../...").Output()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -2,11 +2,9 @@ package repo_test
 
 import (
 	"go/ast"
-	"go/importer"
 	"go/parser"
 	"go/token"
 	"go/types"
-	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -47,13 +45,7 @@ func TestFixtureUsesOnlyTheOldStandardLibrary(t *testing.T) {
 		files = append(files, file)
 	}
 	info := &types.Info{Uses: map[*ast.Ident]types.Object{}}
-	config := types.Config{Importer: importer.ForCompiler(fset, "gc", func(path string) (io.ReadCloser, error) {
-		export, err := exec.CommandContext(t.Context(), "go", "list", "-export", "-f", "{{.Export}}", path).Output()
-		if err != nil {
-			return nil, err
-		}
-		return os.Open(strings.TrimSpace(string(export)))
-	})}
+	config := types.Config{Importer: compiledImports(t, fset)}
 	if _, err := config.Check("fixture", fset, files, info); err != nil || len(info.Uses) == 0 {
 		t.Fatalf("found %d identifiers: %v", len(info.Uses), err)
 	}

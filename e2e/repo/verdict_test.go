@@ -65,13 +65,17 @@ type typeChecker struct {
 }
 
 func newTypeChecker(t *testing.T) typeChecker {
+	files := token.NewFileSet()
+	return typeChecker{t: t, files: files, imports: compiledImports(t, files)}
+}
+
+// compiledImports returns an importer for the module's packages and everything that they depend on.
+func compiledImports(t *testing.T, files *token.FileSet) types.Importer {
 	exportFiles := map[string]string{}
 	for _, p := range list(t, "-export", "-deps") {
 		exportFiles[p.ImportPath] = p.Export
 	}
-	files := token.NewFileSet()
-	open := func(path string) (io.ReadCloser, error) { return os.Open(exportFiles[path]) }
-	return typeChecker{t: t, files: files, imports: importer.ForCompiler(files, "gc", open)}
+	return importer.ForCompiler(files, "gc", func(path string) (io.ReadCloser, error) { return os.Open(exportFiles[path]) })
 }
 
 // parse parses source, or the file at path if source is nil.

@@ -33,15 +33,32 @@ func gzipped(t *testing.T, data []byte) []byte {
 	return out.Bytes()
 }
 
-func zstded(t *testing.T, data []byte, options ...zstd.EOption) []byte {
+func zstded(t *testing.T, data []byte) []byte {
 	t.Helper()
 	var out bytes.Buffer
-	w, err := zstd.NewWriter(&out, options...)
+	w, err := zstd.NewWriter(&out)
 	if err != nil {
 		t.Fatal(err)
 	}
 	finish(t, w, data)
 	return out.Bytes()
+}
+
+// zstdedWithLargeWindow returns a frame that asks for a window of 512 MiB. It edits the header, because an encoder with that window
+// would clear a gigabyte of memory. See RFC 8878, section 3.1.1.1.
+func zstdedWithLargeWindow(t *testing.T, data []byte) []byte {
+	t.Helper()
+	const (
+		windowDescriptor = 5
+		exponent         = 19 // the window has 1 << (10 + exponent) bytes
+	)
+	frame := zstded(t, data)
+	frame[windowDescriptor] = exponent << 3
+	var header zstd.Header
+	if err := header.Decode(frame); err != nil || header.WindowSize != 512<<20 {
+		t.Fatalf("got a window of %d bytes and error %v", header.WindowSize, err)
+	}
+	return frame
 }
 
 func lz4ed(t *testing.T, data []byte) []byte {

@@ -11,8 +11,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/klauspost/compress/zstd"
-
 	"github.com/etcd-drill/etcd-drill/recovery"
 	"github.com/etcd-drill/etcd-drill/recovery/internal/blob"
 	"github.com/etcd-drill/etcd-drill/recovery/internal/offlinetest"
@@ -193,7 +191,7 @@ func TestAnUnknownFileIsNotProvedBad(t *testing.T) {
 		"empty zip":            {zipped(t), "is not an etcd backup", "", false},
 		"over the size limit":  {gzipped(t, make([]byte, 3<<20)), "--max-unpacked", "", false},
 		"tar.gz, huge padding": {gzipped(t, append(padded, make([]byte, 2<<20)...)), "--max-unpacked", "", false},
-		"large window":         {zstded(t, data, zstd.WithWindowSize(zstd.MaxWindowSize)), "zstd -dc --long=31", "", false},
+		"large window":         {zstdedWithLargeWindow(t, data), "zstd -dc --long=31", "", false},
 		"gzipped 9 times":      {gzippedRepeatedly(t, data, 9), "more than 8 archives", "", false},
 	})
 }
