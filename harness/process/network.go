@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
@@ -22,6 +23,7 @@ type network struct {
 	delays     bool                 // whether peer traffic can be delayed
 	partitions bool                 // whether members can be partitioned and isolated
 	running    func() map[int]*host // returns the hosts by process group, after waiting for the processes that are being started
+	lastSender atomic.Int64         // the process that was last identified as a connection's sender
 
 	mu          sync.Mutex
 	members     map[string]proxiedPorts // by peer address
@@ -41,6 +43,7 @@ type host struct {
 	address string          // the public peer address, which identifies the member across restarts
 	peer    *tcpproxy.Proxy // in front of the peer port
 	client  *tcpproxy.Proxy // in front of the client port; nil unless the network has partitions
+	poller  poller          // of the process
 	rules                   // guarded by network.mu
 }
 

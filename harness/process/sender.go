@@ -2,13 +2,17 @@ package process
 
 import (
 	"bufio"
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"syscall"
 )
 
@@ -43,6 +47,9 @@ func (w *network) identify(conn net.Conn) (sender, error) {
 		return sender{host: p.from, probe: p}, nil
 	}
 	hosts := w.running()
+	if h := w.findLeader(hosts, inode); h != nil {
+		return sender{host: h}, nil
+	}
 	entries, err := os.ReadDir("/proc")
 	if err != nil {
 		return sender{}, err
@@ -52,7 +59,9 @@ func (w *network) identify(conn net.Conn) (sender, error) {
 		if err != nil {
 			continue
 		}
-		if group, err := syscall.Getpgid(pid); err == nil && hosts[group] != nil && hasSocket(entry.Name(), inode) {
+		group, err := syscall.Getpgid(pid)
+		isMembersChild := err == nil && group != pid && hosts[group] != nil
+		if isMembersChild && hasSocket(entry.Name(), inode) {
 			return sender{host: hosts[group]}, nil
 		}
 	}
@@ -63,6 +72,24 @@ func (w *network) identify(conn net.Conn) (sender, error) {
 		return sender{}, err
 	}
 	return sender{}, errStranger
+}
+
+// findLeader returns the host whose process group's leader has the socket, or nil. A leader is etcd itself, unless a wrapper has started
+// it. The previous sender is tried first, because a member opens several connections at once.
+func (w *network) findLeader(hosts map[int]*host, inode uint64) *host {
+	leaders := slices.Collect(maps.Keys(hosts))
+	if i := slices.Index(leaders, int(w.lastSender.Load())); i > 0 {
+		leaders[0], leaders[i] = leaders[i], leaders[0]
+	}
+	i := slices.IndexFunc(leaders, func(pid int) bool { return hosts[pid].poller.hasSocket(strconv.Itoa(pid), inode) })
+	if i < 0 {
+		i = slices.IndexFunc(leaders, func(pid int) bool { return hasSocket(strconv.Itoa(pid), inode) })
+	}
+	if i < 0 {
+		return nil
+	}
+	w.lastSender.Store(int64(leaders[i]))
+	return hosts[leaders[i]]
 }
 
 // socketLookup returns the inode of the TCP socket with the given addresses, or 0 if no process has that socket.
@@ -123,13 +150,46 @@ func tableAddress(address *net.TCPAddr) string {
 
 // hasSocket reports whether the process with the given directory in /proc has the socket open.
 func hasSocket(process string, inode uint64) bool {
-	dir := "/proc/" + process + "/fd/"
-	socket := fmt.Sprintf("socket:[%d]", inode)
-	descriptors, _ := os.ReadDir(dir) // fails if the process has exited
-	for _, descriptor := range descriptors {
-		if target, err := os.Readlink(dir + descriptor.Name()); err == nil && target == socket {
-			return true
+	socket := socketLink(inode)
+	descriptors, _ := os.ReadDir("/proc/" + process + "/fd") // fails if the process has exited
+	return slices.ContainsFunc(descriptors, func(descriptor os.DirEntry) bool { return linkOf(process, descriptor.Name()) == socket })
+}
+
+// poller is the epoll instance to which a Go program adds its sockets. The zero value is ready for use with one process.
+type poller struct {
+	descriptor atomic.Int32 // 0 until it has been found
+}
+
+// hasSocket is a shortcut for the function hasSocket. It reads one file, which lists the inodes of all polled descriptors; see
+// proc_pid_fdinfo(5). A result of false proves nothing, because a socket is added only after it has connected.
+func (p *poller) hasSocket(process string, inode uint64) bool {
+	if !p.find(process) {
+		return false
+	}
+	info, _ := os.ReadFile(fmt.Sprintf("/proc/%s/fdinfo/%d", process, p.descriptor.Load())) // fails if the process has exited
+	before, _, found := bytes.Cut(info, fmt.Appendf(nil, " ino:%x ", inode))
+	if !found {
+		return false
+	}
+	line := strings.Fields(string(before[bytes.LastIndexByte(before, '\n')+1:])) // "tfd: 12 events: ..."
+	return len(line) > 1 && linkOf(process, line[1]) == socketLink(inode)        // a file could have the same inode
+}
+
+// find looks for the descriptor unless it is known, and reports whether there is one.
+func (p *poller) find(process string) bool {
+	const first, last = 3, 9 // Go creates the instance when it first opens a file
+	for descriptor := int32(first); descriptor <= last && p.descriptor.Load() == 0; descriptor++ {
+		if linkOf(process, strconv.Itoa(int(descriptor))) == "anon_inode:[eventpoll]" {
+			p.descriptor.Store(descriptor)
 		}
 	}
-	return false
+	return p.descriptor.Load() != 0
 }
+
+// linkOf returns what a process's descriptor refers to, or "" if it is closed.
+func linkOf(process, descriptor string) string {
+	target, _ := os.Readlink("/proc/" + process + "/fd/" + descriptor)
+	return target
+}
+
+func socketLink(inode uint64) string { return fmt.Sprintf("socket:[%d]", inode) }

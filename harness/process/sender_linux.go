@@ -10,8 +10,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// The layout of struct inet_diag_msg; see sock_diag(7).
+// The layout of struct nlmsghdr and struct inet_diag_msg; see netlink(7) and sock_diag(7).
 const (
+	messageTypeOffset    = 4
 	diagRemotePortOffset = 6
 	diagInodeOffset      = 68
 	diagMessageBytes     = 72
@@ -20,26 +21,43 @@ const (
 // lookUpSocket is a socketLookup that asks the kernel for that one socket, which needs no privileges. An error does not prove that the
 // socket is gone: a kernel without the module tcp_diag also responds with ENOENT (net/ipv4/inet_diag.c, inet_diag_cmd_exact).
 func lookUpSocket(local, remote *net.TCPAddr) (uint64, error) {
-	conn, err := netlink.Dial(unix.NETLINK_SOCK_DIAG, nil)
+	socket, err := querySockDiag(diagRequest(local, remote))
 	if err != nil {
 		return 0, err
 	}
-	defer conn.Close() //nolint:errcheck // the request has been answered by then
-	sockets, err := conn.Execute(netlink.Message{
-		Header: netlink.Header{Type: unix.SOCK_DIAG_BY_FAMILY, Flags: netlink.Request},
-		Data:   diagRequest(local, remote),
-	})
-	if err != nil {
-		return 0, err
-	}
-	if len(sockets) != 1 || len(sockets[0].Data) < diagMessageBytes {
-		return 0, errors.New("the kernel's response does not describe one socket")
-	}
-	socket := sockets[0].Data
 	if int(binary.BigEndian.Uint16(socket[diagRemotePortOffset:])) != remote.Port {
 		return 0, nil // without such a connection, the kernel describes a listener on the local port
 	}
 	return uint64(binary.NativeEndian.Uint32(socket[diagInodeOffset:])), nil
+}
+
+// querySockDiag sends a request, and returns the struct inet_diag_msg in the response. The kernel has queued that by the time the request
+// has been sent, so a plain socket suffices, which needs fewer system calls than a netlink.Conn.
+func querySockDiag(request []byte) ([]byte, error) {
+	message, err := netlink.Message{
+		Header: netlink.Header{Length: uint32(unix.NLMSG_HDRLEN + len(request)), Type: unix.SOCK_DIAG_BY_FAMILY, Flags: netlink.Request},
+		Data:   request,
+	}.MarshalBinary()
+	if err != nil {
+		return nil, err
+	}
+	fd, err := unix.Socket(unix.AF_NETLINK, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, unix.NETLINK_SOCK_DIAG)
+	if err != nil {
+		return nil, err
+	}
+	defer unix.Close(fd) //nolint:errcheck // the request has been answered by then
+	if _, err := unix.Write(fd, message); err != nil {
+		return nil, err
+	}
+	response := make([]byte, unix.NLMSG_HDRLEN+diagMessageBytes) // the kernel discards the attributes that follow
+	n, err := unix.Read(fd, response)
+	if err != nil {
+		return nil, err
+	}
+	if n < len(response) || binary.NativeEndian.Uint16(response[messageTypeOffset:]) != unix.SOCK_DIAG_BY_FAMILY {
+		return nil, errors.New("the kernel has not described the socket")
+	}
+	return response[unix.NLMSG_HDRLEN:], nil
 }
 
 // diagRequest returns a struct inet_diag_req_v2 for one IPv4 TCP socket.

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"io"
 	"net"
+	"os"
+	"strconv"
 	"syscall"
 	"testing"
 
@@ -84,5 +86,19 @@ func TestRemoteInodeWithAndWithoutNetlink(t *testing.T) {
 				}
 			})
 		}
+	}
+}
+
+func TestPolledSocketIsFoundWithoutListingDescriptors(t *testing.T) {
+	sender, _, inode := connectedPair(t)
+	if !new(poller).hasSocket("self", inode) {
+		t.Error("the socket was not found in this process")
+	}
+	if new(poller).hasSocket(strconv.Itoa(os.Getppid()), inode) {
+		t.Error("the socket was found in the parent process")
+	}
+	check(t, sender.Close())
+	if new(poller).hasSocket("self", inode) {
+		t.Error("the socket was found after it was closed")
 	}
 }
