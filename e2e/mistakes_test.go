@@ -76,11 +76,13 @@ var _ = Describe("restore-corrupt with the user's commands", Label("etcd", "scen
 			Expect(run.Out).To(gbytes.Say(output))
 			u.call("report", run.drills()[0]).expectExit(ctx, exit)
 		},
-		Entry("fails a script that skips the hash check", savePlain, unchecked, 1, `accepted a backup with a wrong checksum in the file "etcd.db"`),
+		Entry("fails a script that skips the hash check", savePlain, unchecked, 1,
+			`accepted a backup with a wrong checksum in the file "etcd.db"`),
 		Entry("passes the manual's scripts", Label("full"), example("save.sh"), example("restore-member.sh"), 0,
 			`refused a backup with a flipped bit in the file "etcd.db.gz"`),
 		Entry("fails a script that hides the error", Label("full"), savePlain, restore+" || true", 1, `accepted a backup with only half`),
-		Entry("passes if the largest file is not needed", Label("full"), savePlain+`; head -c 9000000 /dev/zero >"$DRILL_STORE/volume"`, restore, 0,
+		Entry("passes if the largest file is not needed", Label("full"),
+			savePlain+`; head -c 9000000 /dev/zero >"$DRILL_STORE/volume"`, restore, 0,
 			`the file "volume", so the corrupt part of that file was not needed`),
 		Entry("has no verdict after a timeout", savePlain, givesUp, 2, "is not a refusal"),
 		Entry("has no verdict if the script always fails", Label("full"), savePlain, "exit 1", 2, "refused an intact copy"),

@@ -2,14 +2,17 @@ package main
 
 import (
 	"errors"
+	"io/fs"
 	"os"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/etcd-drill/etcd-drill/drill"
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/hunt/explore"
 	"github.com/etcd-drill/etcd-drill/internal/scenario/profile"
+	"github.com/etcd-drill/etcd-drill/scenarios/builtin"
 )
 
 func TestBuiltinSuiteIsSelectedUnlessThePathExists(t *testing.T) {
@@ -115,5 +118,32 @@ func TestBuiltinFilesHaveProfilesThatTheirReproductionsKeep(t *testing.T) {
 	}
 	if len(unused) > 0 {
 		t.Errorf("no file has the profiles %q", unused)
+	}
+}
+
+func TestFilesWithMistakesAreSkippedWhereTheyCannotRun(t *testing.T) {
+	specOf := func(files fs.FS, name, restoreCommand string) drill.Spec {
+		text, err := fs.ReadFile(files, name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		s := drill.DefaultSpec()
+		s.Scenario = string(text)
+		s.RestoreCommand = restoreCommand
+		return s
+	}
+	refusals := specOf(builtin.Files(), "refusals.yaml", "")
+	corrupt := func(command string) drill.Spec {
+		return specOf(builtin.RecoveryFiles(), "corrupt-backup.yaml", command)
+	}
+	for _, c := range []struct{ got, want string }{
+		{reasonToSkip(refusals, explore.Machine{Runtime: "kube"}), "--runtime kube cannot run the step start"},
+		{reasonToSkip(refusals, explore.Machine{Runtime: "docker"}), ""},
+		{reasonToSkipOwnCode(corrupt(""), explore.Machine{}), "needs --restore-command"},
+		{reasonToSkipOwnCode(corrupt("./restore.sh"), explore.Machine{}), ""},
+	} {
+		if !strings.Contains(c.got, c.want) || (c.got == "") != (c.want == "") {
+			t.Errorf("got the reason %q; want %q", c.got, c.want)
+		}
 	}
 }

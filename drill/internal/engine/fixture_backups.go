@@ -26,7 +26,9 @@ func (f *Fixture) Restore(ctx context.Context, backup recovery.Source, bump bool
 }
 
 // RestoreAs is like Restore, with the step's other options.
-func (f *Fixture) RestoreAs(ctx context.Context, step scenario.Step, backup recovery.Source, bump bool) (_ application.Recovery, err error) {
+func (f *Fixture) RestoreAs(
+	ctx context.Context, step scenario.Step, backup recovery.Source, bump bool,
+) (_ application.Recovery, err error) {
 	if step.Backup, err = f.nameOf(ctx, backup); err != nil {
 		return application.Recovery{}, err
 	}

@@ -167,7 +167,7 @@ func (e *engine) prepareWrong(ctx context.Context, step scenario.Step) (_ *harne
 			return nil, fmt.Errorf("prepare the data of %s: %w", name, err)
 		}
 	}
-	return from.cluster.OnDisks(ctx, disks, generation) //nolint:staticcheck // deprecated only for other programs
+	return from.cluster.OnDisks(ctx, disks, generation)
 }
 
 // wrongLayout returns the cluster for which a start step restores a member. own is the layout of the member's cluster.

@@ -66,8 +66,8 @@ func TestStartHasNoVerdictWithoutEvidence(t *testing.T) {
 		members     int
 		steps, want string
 	}{
-		"silence":            {2, "stop: all; copy-dir: old; start: {members: m1, data: old, expect: refused}", "has no leader"},
-		"nothing to compare": {1, "writes: pause; stop: m1; copy-dir: old; start: {members: m1, data: old, expect: joined}", "cannot be compared"},
+		"silence":      {2, "stop: all; copy-dir: old; start: {members: m1, data: old, expect: refused}", "has no leader"},
+		"no reference": {1, "writes: pause; stop: m1; copy-dir: old; start: {members: m1, data: old, expect: joined}", "cannot be compared"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if c.members > 1 && !etcdtest.TestsAll() {
