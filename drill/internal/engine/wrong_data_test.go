@@ -1,12 +1,15 @@
 package engine_test
 
 import (
+	"os"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/drill"
 	"github.com/etcd-drill/etcd-drill/drill/internal/runtest"
+	"github.com/etcd-drill/etcd-drill/harness/docker"
+	"github.com/etcd-drill/etcd-drill/harness/linked"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/sys/etcdtest"
 )
@@ -81,5 +84,25 @@ func TestStartHasNoVerdictWithoutEvidence(t *testing.T) {
 				t.Errorf("got %s and %v; want no verdict, and %q", result.Result(), err, c.want)
 			}
 		})
+	}
+}
+
+func TestStartReachesMembersThroughPublishedPorts(t *testing.T) {
+	etcdtest.SkipIfShort(t)
+	if !etcdtest.TestsAll() || os.Getenv("ETCD_DRILL_RUNTIME") == "process" {
+		t.Skip("runs only in make test-all, with a container engine")
+	}
+	t.Parallel()
+	opts := runtest.ScenarioOptions(t)
+	config := docker.Config{Linked: linked.Etcd(), Program: linked.Etcd().Program, CacheDir: t.TempDir(), Reach: docker.ReachPublished}
+	runtime := runtest.Must(docker.New(t.Context(), config))(t)
+	t.Cleanup(func() { _ = runtime.Close() })
+	opts.Runtime = runtime
+	s := runtest.ScenarioSpec(1, "backup: a; wipe: m1; start: {members: m1, data: a, by: restore-alone, expect: split}; restore: a")
+	s.TLS = true
+	s.Auth = true
+	s.SeparateWAL = true
+	if result, err := drill.Rehearse(t.Context(), s, opts); err != nil || result.Result() != report.Passed {
+		t.Errorf("got %s and %v; want a pass", result.Result(), err)
 	}
 }
