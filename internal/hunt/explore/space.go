@@ -172,12 +172,13 @@ func flaws(s spec.Spec) (n int) {
 	restarts := s.RouteOrDefault() == recovery.RouteRestart
 	replays := s.Route == recovery.RouteReplay
 	leavesWALToReplay := slices.Contains([]string{"kill", "damage", "tear-log"}, s.Fault)
+	replaysWrites := replays && s.Workload != spec.Idle && leavesWALToReplay
 	for _, flawed := range []bool{
 		// These faults test how the affected members resume, which only the restart method exercises. A replay also reads what a power loss
 		// has left.
 		(fault.FaultyDisks || fault.Answers) && !restarts && (!replays || s.Fault != "lose-power"),
 		// Only a replay reads the entries that a partitioned leader has left in its WAL.
-		s.During == spec.LeaderPartition && (!replays || s.Workload == spec.Idle || !leavesWALToReplay),
+		s.During == spec.LeaderPartition && !replaysWrites,
 		// A disk that is slow or hangs has no effect without writes.
 		fault.FaultyDisks && fault.ComesBack && s.Workload == spec.Idle,
 		// The victim falls behind only after enough writes.
