@@ -97,7 +97,7 @@ touch restored`)
 		Expect(run.report().Verdict.Hazards).To(warning("the revision went back"))
 	})
 
-	It("never rewinds the revision with the manual's bump", func(ctx SpecContext) {
+	It("never rewinds the revision with the manual's bump", Label("full"), func(ctx SpecContext) {
 		run := processUser().runSteps("backup: a; restore: {name: a, bump: 1}; writes: 50; backup: b; restore: {name: b, bump: 1}; "+
 			"restore: {name: a, bump: 1}", append(commands("save.sh", "restore-with-bump.sh"), "--members", "1")...)
 		run.expectExit(ctx, 0)
