@@ -32,6 +32,40 @@ func TestSuitesHideTheCIJob(t *testing.T) {
 	}
 }
 
+// TestSmokeRunsAlongsideUnit runs .ci/suites in a copy, with a script in place of go in which each suite waits for the other.
+func TestSmokeRunsAlongsideUnit(t *testing.T) {
+	const fakeGo = `#!/bin/sh
+case $* in
+*--label-filter=smoke*) suite=smoke other=unit ;;
+*-short*) suite=unit other=smoke ;;
+*) echo m/a; exit ;;
+esac
+touch $suite.started
+tries=600
+until [ -e $other.started ]; do
+  [ $((tries -= 1)) -gt 0 ] || exit 1
+  sleep 0.1
+done
+echo "PASS  m/a"
+[ $suite != "$FAILING" ]
+`
+	for failing, want := range map[string][]string{
+		"":      {"PASS  smoke", "PASS  unit", "PASS  vet"},
+		"smoke": {"FAIL  smoke", "PASS  unit", "PASS  vet"},
+		"unit":  {"PASS  smoke", "FAIL  unit", "PASS  vet"},
+	} {
+		g := NewWithT(t)
+		dir := t.TempDir()
+		g.Expect(os.CopyFS(filepath.Join(dir, ".ci"), os.DirFS(".ci"))).To(Succeed())
+		g.Expect(os.WriteFile(filepath.Join(dir, "go"), []byte(fakeGo), 0o700)).To(Succeed())
+		cmd := exec.CommandContext(t.Context(), filepath.Join(dir, ".ci/suites"), "unit", "smoke", "vet")
+		cmd.Env = []string{"PATH=" + dir + ":" + os.Getenv("PATH"), "GOTESTSUM=gotestsum", "FAILING=" + failing}
+		out, err := cmd.CombinedOutput()
+		g.Expect(captures(`(?m)^([A-Z]+  \w+) \(`, string(out))).To(ConsistOf(want), "%s", out)
+		g.Expect(err != nil).To(Equal(failing != ""), "%v: %s", err, out)
+	}
+}
+
 // TestPartsAndShardsRunEverySuite runs .ci/all in a copy, with a script in place of .ci/suites that prints each suite with its share.
 func TestPartsAndShardsRunEverySuite(t *testing.T) {
 	g := NewWithT(t)
