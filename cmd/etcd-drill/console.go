@@ -14,11 +14,12 @@ import (
 	"github.com/etcd-drill/etcd-drill/drill"
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/sys/statusline"
 	"github.com/etcd-drill/etcd-drill/internal/sys/wrap"
 )
 
 // console shows progress on standard error. On a terminal, it redraws a single line. Otherwise, it prints a line for each phase and repeats
-// it after keepaliveInterval without output.
+// it after statusline.Interval without output.
 type console struct {
 	out      *os.File
 	terminal bool
@@ -37,9 +38,6 @@ type console struct {
 
 // eraseLine moves the cursor to the first column and erases the line.
 const eraseLine = "\r\x1b[K"
-
-// keepaliveInterval is the longest time that a phase runs without printing a progress line.
-const keepaliveInterval = 30 * time.Second
 
 // newConsole starts a console that writes to out. The caller must close it.
 func newConsole(out *os.File) *console {
@@ -64,7 +62,7 @@ func (c *console) refreshLoop() {
 			return
 		case <-ticker.C:
 			c.mu.Lock()
-			if c.text != "" && (c.terminal || time.Since(c.lastShown) >= keepaliveInterval) {
+			if c.text != "" && (c.terminal || time.Since(c.lastShown) >= statusline.Interval) {
 				c.show()
 			}
 			c.mu.Unlock()
@@ -105,22 +103,14 @@ func (c *console) event(e drill.Event) {
 	c.startPhase(text)
 }
 
-// progress shows the status of a long-running task. The text may change every second, so in a log, updates with the same subject are
-// limited to one per keepaliveInterval.
+// progress shows the status of a long-running task. A terminal shows every update, and a log only a few.
 func (c *console) progress(text string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if !c.terminal && subject(text) == subject(c.text) && time.Since(c.lastShown) < keepaliveInterval {
+	if !c.terminal && statusline.Repeats(text, c.text, c.lastShown) {
 		return
 	}
 	c.startPhase(text)
-}
-
-// subject returns a progress text without its details, which follow the first colon or comma.
-func subject(text string) string {
-	head, _, _ := strings.Cut(text, ": ")
-	head, _, _ = strings.Cut(head, ", ")
-	return head
 }
 
 // setDetails sets a function that supplies live details for the progress line.

@@ -187,7 +187,7 @@ func (s *session) openRuntime(ctx context.Context, spec drill.Spec, etcd, stateD
 		Needs:    drillspec.Needs(spec),
 		CacheDir: cacheDir,
 		StateDir: stateDir,
-		Progress: s.logProgress,
+		Progress: s.logStatus,
 	}
 	if drillspec.NeedsProcesses(spec) {
 		config.Choice = host.Process

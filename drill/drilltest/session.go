@@ -15,6 +15,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
+	"github.com/etcd-drill/etcd-drill/internal/sys/statusline"
 )
 
 // WithContext returns t with a context that cancels the drill. Pass the result to [Start], [Run] or [Open]:
@@ -63,6 +64,8 @@ type session struct {
 
 	progress     sync.Mutex // guards the following fields
 	lastActivity string
+	lastStatus   string
+	statusShown  time.Time
 	warned       []string // the warnings that have been logged
 }
 
@@ -202,6 +205,16 @@ func (s *session) logWarnings(warnings []string) {
 			s.warned = append(s.warned, warning)
 			s.logProgress("warning: " + shell.Escape(warning))
 		}
+	}
+}
+
+// logStatus logs the status of a long task, such as a build of etcd.
+func (s *session) logStatus(status string) {
+	s.progress.Lock()
+	defer s.progress.Unlock()
+	if !statusline.Repeats(status, s.lastStatus, s.statusShown) {
+		s.lastStatus, s.statusShown = status, time.Now()
+		s.logProgress(status)
 	}
 }
 
