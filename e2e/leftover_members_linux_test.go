@@ -10,6 +10,7 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-drill/etcd-drill/internal/ops/diagnose"
 	"github.com/etcd-drill/etcd-drill/internal/ops/restore"
@@ -30,6 +31,7 @@ func startForcedCluster(ctx context.Context) *outage {
 	for _, n := range former {
 		n.write(ctx, "ready") // every member has published its name
 	}
+	former.moveLeaderTo(ctx, former[0]) // a slow follower can receive an entry together with its commit, and then writes both to its WAL
 	client := former[0].client(ctx)
 	must(client.Delete(ctx, "missing"))                                  // the forced cluster overwrites this entry
 	Expect(fetch.Save(ctx, client, tempPath("unused.db"))).To(Succeed()) // commits the database
@@ -71,6 +73,24 @@ func startForcedCluster(ctx context.Context) *outage {
 	o.underLoad(ctx, func() {})
 	a.awaitWrite(ctx) // it has applied every acknowledged write
 	return o
+}
+
+// moveLeaderTo makes the node the leader.
+func (c ownCluster) moveLeaderTo(ctx context.Context, leader *ownNode) {
+	GinkgoHelper()
+	id := must(leader.client(ctx).Status(ctx, leader.clientURL)).Header.MemberId
+	var clients []*clientv3.Client
+	for _, n := range c {
+		clients = append(clients, n.client(ctx))
+	}
+	Eventually(ctx, func() (err error) {
+		for _, client := range clients { // only the current leader accepts the request
+			if _, err = client.MoveLeader(ctx, id); err == nil {
+				break
+			}
+		}
+		return err
+	}).Should(Succeed())
 }
 
 var _ = Describe("a leftover member of a forced cluster", Label("cli", "etcd"), func() {
