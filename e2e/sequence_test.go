@@ -35,6 +35,13 @@ var _ = Describe("a scenario with requests", Label("etcd", "scenario"), func() {
 		processUser().runSteps(strings.Join(steps, "; "), smallLog("--auth")...).expectExit(ctx, 0)
 	})
 
+	It("disarms a restored alarm although the first member starts late", func(ctx SpecContext) {
+		etcd := wrappedEtcd("etcd", `case " $* " in *" --name=m1 "*) [ -d "$data/member" ] && sleep 5 ;; esac; exec "$real" "$@"`)
+		p := processUser().runSteps("request: alarm-nospace; backup: a; kill: all; restore: a", "--etcd", etcd)
+		p.expectExit(ctx, 0)
+		Expect(p.report().Plan.Warnings).To(ContainElement(ContainSubstring("until the NOSPACE alarm was disarmed")))
+	})
+
 	DescribeTable("fails at the step after which a member has the wrong state",
 		func(ctx SpecContext, steps, from, to, text string) {
 			// The names have the same length, so the database stays valid.
@@ -84,7 +91,15 @@ var _ = Describe("a bug hunt that draws sequences", Label("cli", "etcd"), func()
 	})
 
 	It("deletes the steps that a finding does not need", Label("full"), func(ctx SpecContext) {
-		shrunk := summaryOf(hunt(ctx, "--shrink")).Exploration.Findings[0].Shrunk
+		// The changed keys cause five kinds of findings. With a fifth of the time each, a busy machine reduces none of them completely.
+		var entries string
+		for _, kind := range []string{"changed", "phantom", "torn", "undeleted"} {
+			entries += "- {kind: " + kind + ", from: 3.4.0, link: https://example.com/1, reason: The keys are renamed.}\n"
+		}
+		known := tempPath("known.yaml")
+		Expect(os.WriteFile(known, []byte(entries), 0o600)).To(Succeed())
+
+		shrunk := summaryOf(hunt(ctx, "--shrink", "--known", known)).Exploration.Findings[0].Shrunk
 		Expect(*shrunk).To(And(HaveField("Steps", BeNumerically("<=", 3)), HaveField("Hits", shrunk.Runs), HaveField("Complete", true)))
 		replay(ctx, shrunk.Command)
 	})
