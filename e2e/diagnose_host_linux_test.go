@@ -108,10 +108,12 @@ var _ = Describe("diagnose", Label("cli", "etcd"), func() {
 		Expect(os.RemoveAll(filepath.Join(a.dataDir, "member"))).To(Succeed())
 		command := "etcd-drill diagnose --data-dir " + a.dataDir + " " + o.hosts[1].clientURL
 		var d diagnose.Diagnosis
-		Eventually(ctx, func() bool {
-			d = o.diagnose(ctx, "a", alternative(o.diagnose(ctx, "a", command), "it belongs to a").Script)
-			return d.Condition == diagnose.MemberLost
-		}).Should(BeTrue())
+		Eventually(ctx, func(g Gomega) {
+			script := alternative(o.diagnose(ctx, "a", command), "it belongs to a").Script
+			g.Expect(script).NotTo(BeEmpty()) // a busy machine can be too slow to read the directory
+			d = o.diagnose(ctx, "a", script)
+			g.Expect(d.Condition).To(Equal(diagnose.MemberLost))
+		}).Should(Succeed())
 		Expect(o.paste(ctx, "a", d.Steps[0].Script)).To(BeTrue())
 		a.set("ETCD_INITIAL_CLUSTER_STATE=existing")
 		Eventually(ctx, func() diagnose.Condition {
