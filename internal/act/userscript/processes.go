@@ -35,6 +35,22 @@ func RunningCommands(ctx context.Context, mark string) (names []string) {
 	return slices.Compact(names)
 }
 
+// WaitStarted waits while the user's scripts have more running processes than there are endpoints that accept connections, because one of
+// these processes may still start a member. mark is the NAME=VALUE environment entry that the processes inherit.
+func WaitStarted(ctx context.Context, mark string, endpoints []string) error {
+	return await.Until(ctx, await.Condition{Name: "the members to start", Interval: time.Second}, func(ctx context.Context) error {
+		listening := slices.DeleteFunc(slices.Clone(endpoints), func(endpoint string) bool { return !isListening(ctx, endpoint) })
+		if len(listening) == len(endpoints) {
+			return nil
+		}
+		running, err := process.Started(ctx, mark)
+		if len(running) > len(listening) {
+			return errors.New("a process may still start a member")
+		}
+		return err
+	})
+}
+
 // KillEtcds kills the etcd processes that the user's scripts started, and waits until they have exited. mark is the NAME=VALUE
 // environment entry that these processes inherit. An etcd that did not inherit the entry is recognized by its command line.
 func KillEtcds(ctx context.Context, mark string) error {
