@@ -5,6 +5,8 @@ package boltpage
 import (
 	"encoding/binary"
 	"errors"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/protofield"
 )
 
 // The parts of the bbolt file format that this package needs (go.etcd.io/bbolt/internal/common: page.go, bucket.go).
@@ -176,17 +178,22 @@ func (p Page) Element(i int) (start, keySize, valueSize int) {
 	return element + field(leafPositionOffset), field(leafKeySizeOffset), field(leafValueSizeOffset)
 }
 
-// minChangedBytes is the size of the smallest record that ChangeValue modifies. In a shorter record, the middle byte may be part of the
-// etcd key rather than the value.
+// minChangedBytes is the size of the smallest record that ChangeValue modifies.
 const minChangedBytes = 87
 
-// ChangeValue flips a bit in the last sufficiently long value in a leaf page, and reports whether there was one. No structural check can
-// detect the change.
+// valueField is the number of the field Value in mvccpb.KeyValue, which is the type of each record.
+const valueField = 5
+
+// ChangeValue flips a bit in the value of the last sufficiently long record in a leaf page, and reports whether there was one. No
+// structural check can detect the change.
 func (p Page) ChangeValue() bool {
 	for i := p.count() - 1; i >= 0; i-- {
 		start, keySize, size := p.Element(i)
-		if size >= minChangedBytes && start+keySize+size <= len(p) {
-			p[start+keySize+size/2] ^= 0x20
+		if size < minChangedBytes || start+keySize+size > len(p) {
+			continue
+		}
+		if value := protofield.First(p[start+keySize:][:size], valueField).Bytes; len(value) > 0 {
+			value[len(value)/2] ^= 0x20
 			return true
 		}
 	}
