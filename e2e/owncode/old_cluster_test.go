@@ -61,7 +61,7 @@ func putAndDelete(ctx context.Context, client *clientv3.Client, _ request) {
 // restoreAndRun restores a member, and then applies the deltas on its data directory.
 func restoreAndRun(ctx context.Context, r request) error {
 	must(0, restore(ctx, r))
-	withMember(r.DataDir, func(client *clientv3.Client) { slowly(applyDeltas)(ctx, client, r) })
+	withMember(r.DataDir, clientv3.Config{}, func(client *clientv3.Client) { slowly(applyDeltas)(ctx, client, r) })
 	return nil
 }
 
@@ -132,9 +132,9 @@ func TestDeltasAfterAnUpgrade(t *testing.T) {
 	spec.SeparateWAL = true
 	etcd := drilltest.Start(t, spec)
 	etcd.UseBackup(saveWithDeltas)
-	etcd.UseRestore(restoreThrough(applyDeltas))
+	etcd.UseRestore(restoreAs(etcd.Config(), applyDeltas))
 	etcd.StartWorkload()
-	doAll(etcd, "backup: a; writes: 50; wipe: quorum; restore: a; upgrade: all; backup: b; writes: 200; wipe: all; restore: b")
+	doAll(etcd, "backup: a; writes: 50; upgrade: all; wipe: quorum; restore: a; backup: b; writes: 200; wipe: all; restore: b")
 	claims := etcd.Finish().Verdict.Claims
 	NewWithT(t).Expect(claims).To(ContainElement(HaveField("Text", MatchRegexp(`history 2: .*continues for \d+ revisions`))))
 }
