@@ -16,7 +16,7 @@ type Outcome string
 // The outcomes. With Stuck, Split and Diverged, the report warns that etcd did not refuse the data.
 const (
 	Refused  = Outcome(scenario.Refused)  // the member exits before it serves clients, or the others reject its cluster ID
-	Stuck    = Outcome(scenario.Stuck)    // it has had a leader, but serves no client
+	Stuck    = Outcome(scenario.Stuck)    // it has had a leader, but accepts no write
 	Split    = Outcome(scenario.Split)    // it accepts writes under a different cluster ID
 	Diverged = Outcome(scenario.Diverged) // it accepts writes under the cluster's ID, but has different data
 	Joined   = Outcome(scenario.Joined)   // it accepts writes, and has the same data as the other members

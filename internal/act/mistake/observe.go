@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/etcd-drill/etcd-drill/faults"
@@ -33,6 +34,10 @@ const (
 
 // attemptTimeout limits one request to a member that may never respond.
 const attemptTimeout = 2 * time.Second
+
+// stuckTimeouts is the number of etcd's own request timeouts, of 7 s each, after which a member with a leader is stuck. The first request
+// may have begun before the election.
+const stuckTimeouts = 2
 
 // Observation is what one member has done.
 type Observation struct {
@@ -72,6 +77,8 @@ type watcher struct {
 	Observer
 	member     *harness.Member
 	serves     string    // how the member has responded to a put; empty until it has
+	isReady    bool      // it has had a leader, and has logged that it serves clients
+	timeouts   int       // puts that etcd itself has timed out since then
 	rejectedAt time.Time // zero until the member is known to be rejected, and unable to form a quorum
 }
 
@@ -89,11 +96,14 @@ func (w *watcher) look(ctx context.Context) (Observation, error) {
 		return Observation{}, err
 	}
 	if _, withLeader, found := strings.Cut(log, electedNotice); found {
-		// The first attempt may have begun before the election.
-		if strings.Count(withLeader, publishNotice) < 2 || strings.Contains(log, readyNotice) {
-			return Observation{}, fmt.Errorf("it has had a leader, but accepts no put: %w", putErr)
+		w.isReady = strings.Contains(log, readyNotice)
+		switch {
+		case w.timeouts >= stuckTimeouts: // before 3.6, a member publishes itself through the v2 store, which does not need the database
+			return Observation{Outcome: scenario.Stuck, Text: "has had a leader, but accepts no write: " + rpctypes.ErrTimeout.Error()}, nil
+		case !w.isReady && strings.Count(withLeader, publishNotice) >= stuckTimeouts:
+			return Observation{Outcome: scenario.Stuck, Text: "has had a leader, but serves no client: " + publishNotice}, nil
 		}
-		return Observation{Outcome: scenario.Stuck, Text: "has had a leader, but serves no client: " + publishNotice}, nil
+		return Observation{}, fmt.Errorf("it has had a leader, but accepts no put: %w", putErr)
 	}
 	if w.rejectedAt.IsZero() && strings.Contains(log, mismatchNotice) && w.lacksQuorum(ctx) {
 		w.rejectedAt = time.Now()
@@ -109,7 +119,11 @@ func (w *watcher) tryPut(ctx context.Context) error {
 	if w.serves != "" {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
+	timeout := attemptTimeout
+	if w.isReady { // wait for etcd's own timeout, which is evidence
+		timeout = w.Timeout
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	go func() { // the put would wait for a connection
 		if _, err := w.member.Wait(ctx); err == nil {
@@ -117,10 +131,13 @@ func (w *watcher) tryPut(ctx context.Context) error {
 		}
 	}()
 	err := readiness.PutNothing(ctx, w.member, 0)
-	if err == nil {
+	switch {
+	case err == nil:
 		w.serves = "accepts writes"
-	} else if errors.Is(err, readiness.ErrAlarm) {
+	case errors.Is(err, readiness.ErrAlarm):
 		w.serves = "serves clients during an alarm"
+	case w.isReady && errors.Is(err, rpctypes.ErrTimeout):
+		w.timeouts++
 	}
 	return err
 }
