@@ -30,7 +30,7 @@ var _ = Describe("the last remaining voter", Label("track-record", "issue:open#s
 
 // removeLeaderOfTwo removes the leader of a two-member cluster while clients write through the leader and read from the follower.
 func removeLeaderOfTwo(t *trial) {
-	const clients = 16
+	const writers = 16
 	leader := must(t.cluster.Leader(t.ctx, time.Minute))
 	survivor := t.cluster.Without(leader.Name()).Members()[0]
 	writer, reader := t.client(leader), t.client(survivor)
@@ -41,7 +41,7 @@ func removeLeaderOfTwo(t *trial) {
 	defer cancel()
 	var acknowledged atomic.Int64 // the revision of a write that has completed
 	var report sync.Once
-	for range clients {
+	for range writers {
 		wg.Go(func() {
 			for ctx.Err() == nil {
 				resp, err := writer.Put(ctx, "key", "value")
@@ -51,17 +51,20 @@ func removeLeaderOfTwo(t *trial) {
 				acknowledged.Store(max(acknowledged.Load(), resp.Header.Revision))
 			}
 		})
-		wg.Go(func() {
-			for ctx.Err() == nil {
-				floor := acknowledged.Load()
-				if resp, err := reader.Get(ctx, "key"); err == nil && resp.Header.Revision < floor {
-					report.Do(func() {
-						t.find(verify.Rewound, survivor.Name(), "read revision %d after revision %d was acknowledged", resp.Header.Revision, floor)
-					})
-				}
-			}
-		})
 	}
+	read := func() {
+		floor := acknowledged.Load()
+		if resp, err := reader.Get(ctx, "key"); err == nil && resp.Header.Revision < floor {
+			report.Do(func() {
+				t.find(verify.Rewound, survivor.Name(), "read revision %d after revision %d was acknowledged", resp.Header.Revision, floor)
+			})
+		}
+	}
+	wg.Go(func() { // reads block during the election, and only one that is sent after the last write can be stale
+		for ticks := time.Tick(5 * time.Millisecond); ctx.Err() == nil; <-ticks {
+			wg.Go(read)
+		}
+	})
 	leader.ExpectEnd()
 	_, _ = t.cluster.Remove(t.ctx, leader.Name(), leader.Name(), 10*time.Second) // the leader may exit before it responds
 	must(t.client(survivor).Put(t.ctx, "key", "after the election"))
