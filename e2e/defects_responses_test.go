@@ -13,8 +13,9 @@ func responseDefects() []TableEntry {
 		Entry("events that are delivered twice in one response", full, survivorSnapshot, map[string]wantFinding{
 			"watch-tells-twice": {verify.WatchOrder, ""},
 		}),
-		Entry("responses with a revision that does not exist yet", full, survivorSnapshot, map[string]wantFinding{
-			"answer-revision-ahead": {verify.Rewound, "before the write"},
+		// The next read or write reveals this defect, unless a concurrent write creates the revision first.
+		Entry("responses with a revision that does not exist yet", full, longerWorkload, map[string]wantFinding{
+			"answer-revision-ahead": {verify.Rewound, "a client had already seen revision"},
 		}),
 		Entry("local reads without a quorum", full, survivorSnapshot, map[string]wantFinding{
 			"local-read-asks-others": {verify.Helpless, "serializable"},
