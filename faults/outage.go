@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/harness"
-	"github.com/etcd-drill/etcd-drill/internal/sys/election"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/election"
 )
 
 // Outage describes an injected fault: the affected members and the observed effect. Use its Heal method to undo the fault.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/etcd-drill/etcd-drill/internal/sys/exitcause"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/exitcause"
 )
 
 // Ending describes an exit of a member's process that the drill did not cause.

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/etcd-drill/etcd-drill/internal/sys/exitcause"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/exitcause"
 )
 
 // slowNode is a node that has exited, on a runtime that is slow to report it.

@@ -1,6 +1,6 @@
 package harness
 
-import "github.com/etcd-drill/etcd-drill/internal/sys/presence"
+import "github.com/etcd-drill/etcd-drill/internal/testcluster/presence"
 
 // presenceHolder lets an application's relay follow a member, whoever starts or signals it. The alias keeps the embedded field unexported.
 type presenceHolder = presence.Holder //nolint:unused // see Member

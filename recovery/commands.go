@@ -5,7 +5,7 @@ import (
 
 	"golang.org/x/mod/semver"
 
-	"github.com/etcd-drill/etcd-drill/internal/sys/restoreargs"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/restoreargs"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	. "github.com/onsi/gomega"
 
-	"github.com/etcd-drill/etcd-drill/internal/sys/etcdtest"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
 )
 
 // daemon starts a process with a child, in a new session and with an empty environment, as su and sudo do.

@@ -17,8 +17,8 @@ import (
 	"testing"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
 	"github.com/etcd-drill/etcd-drill/internal/ops/doctor"
-	"github.com/etcd-drill/etcd-drill/internal/sys/etcdtest"
 )
 
 // fakeEngine is a container engine that describes itself and has no containers.

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/etcd-drill/etcd-drill/harness/linked"
-	"github.com/etcd-drill/etcd-drill/internal/sys/etcdtest"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
 )
 
 // programEnv makes the test binary run as etcd-drill. Its workers inherit the variable.

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
 	"github.com/etcd-drill/etcd-drill/internal/scenario"
-	"github.com/etcd-drill/etcd-drill/internal/sys/etcdtest"
 )
 
 // The same draws must also reach the states of production members. Drawing them takes seconds, so one test checks both.

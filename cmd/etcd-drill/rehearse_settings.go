@@ -6,9 +6,9 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/etcd-drill/etcd-drill/internal/etcd/assertions"
 	"github.com/etcd-drill/etcd-drill/internal/scenario/profile"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
-	"github.com/etcd-drill/etcd-drill/internal/sys/assertions"
 )
 
 // addSettings adds the flags that set the cluster's history and configuration, and reads ETCD_VERIFY.

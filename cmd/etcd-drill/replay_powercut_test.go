@@ -19,8 +19,8 @@ import (
 	"go.etcd.io/etcd/server/v3/lease/leasepb"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/etcd-drill/etcd-drill/internal/sys/etcdtest"
-	"github.com/etcd-drill/etcd-drill/internal/sys/holes"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/holes"
 	"github.com/etcd-drill/etcd-drill/internal/sys/userdir"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	. "github.com/onsi/gomega"
 
-	"github.com/etcd-drill/etcd-drill/internal/sys/etcdtest"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
 )
 
 // brokenDataDir returns the data directory of a cluster that etcd 3.6 cannot take over, and a snapshot of that cluster.

@@ -22,7 +22,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/drill"
 	"github.com/etcd-drill/etcd-drill/drill/drilltest"
 	"github.com/etcd-drill/etcd-drill/drill/matchers"
-	"github.com/etcd-drill/etcd-drill/internal/sys/etcdtest"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
 )
 
 // suiteEnv is set for a copy of the test binary that runs a user's suite.

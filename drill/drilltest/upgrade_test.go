@@ -6,7 +6,7 @@ import (
 	"github.com/onsi/gomega"
 
 	"github.com/etcd-drill/etcd-drill/harness/release"
-	"github.com/etcd-drill/etcd-drill/internal/sys/etcdtest"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
 )
 
 func TestAnApplicationKeepsItsURLAcrossAReplacement(t *testing.T) {

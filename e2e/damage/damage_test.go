@@ -15,8 +15,8 @@ import (
 	"github.com/onsi/gomega"
 
 	"github.com/etcd-drill/etcd-drill/drill"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
 	"github.com/etcd-drill/etcd-drill/internal/report"
-	"github.com/etcd-drill/etcd-drill/internal/sys/etcdtest"
 )
 
 // draw is a generated scenario. Its only upgrade moves the members to a build that may have the defect.

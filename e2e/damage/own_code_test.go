@@ -18,9 +18,9 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/etcd-drill/etcd-drill/drill/drilltest"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
 	"github.com/etcd-drill/etcd-drill/internal/load/deltas"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
-	"github.com/etcd-drill/etcd-drill/internal/sys/etcdtest"
 )
 
 // method is a correct way to back up and restore a cluster.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/drill/drilltest"
 	. "github.com/etcd-drill/etcd-drill/drill/matchers"
-	"github.com/etcd-drill/etcd-drill/internal/sys/etcdtest"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
 )
 
 func TestClusterOfOneMayChooseItsPeerURL(t *testing.T) {

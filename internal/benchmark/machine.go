@@ -11,9 +11,9 @@ import (
 	"github.com/shirou/gopsutil/v4/mem"
 
 	"github.com/etcd-drill/etcd-drill/internal/benchmark/benchstats"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/exitcause"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
-	"github.com/etcd-drill/etcd-drill/internal/sys/exitcause"
 )
 
 // describeMachine describes this machine, for members that run in the named runtime.

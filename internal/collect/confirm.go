@@ -11,9 +11,9 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/exitcause"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/transient"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
-	"github.com/etcd-drill/etcd-drill/internal/sys/exitcause"
-	"github.com/etcd-drill/etcd-drill/internal/sys/transient"
 )
 
 // ErrStalled indicates that a step missed its time limit for a reason that says nothing about etcd: a member's disk was stalled, or the

@@ -10,8 +10,8 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/harness/identity"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/exitcause"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
-	"github.com/etcd-drill/etcd-drill/internal/sys/exitcause"
 )
 
 // fingerprint summarizes the state of a new member, which the old member must not change during the fencing check. An exit or a rejected

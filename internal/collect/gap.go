@@ -8,7 +8,7 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"github.com/etcd-drill/etcd-drill/internal/sys/keypage"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/keypage"
 )
 
 // GapSpec lists requests for compacted revisions, all of which a member must reject.

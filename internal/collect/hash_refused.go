@@ -11,8 +11,8 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"github.com/etcd-drill/etcd-drill/internal/sys/keypage"
-	"github.com/etcd-drill/etcd-drill/internal/sys/transient"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/keypage"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/transient"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 

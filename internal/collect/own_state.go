@@ -7,8 +7,8 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/etcd-drill/etcd-drill/internal/etcd/keypage"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
-	"github.com/etcd-drill/etcd-drill/internal/sys/keypage"
 )
 
 // OwnState is what one member holds itself, as opposed to what it asks the leader for.

@@ -8,9 +8,9 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/exitcause"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/transient"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
-	"github.com/etcd-drill/etcd-drill/internal/sys/exitcause"
-	"github.com/etcd-drill/etcd-drill/internal/sys/transient"
 )
 
 // Request returns the waiting policy for an idempotent request to a member: transient errors are retried while the member applies Raft

@@ -14,9 +14,9 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/etcd-drill/etcd-drill/internal/collect"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/internal/load/loadtest"
-	"github.com/etcd-drill/etcd-drill/internal/sys/etcdtest"
 )
 
 // TestAllRequestOptionsAreCovered checks that a drill's clients use every method, request field and enum value of the KV, Watch and Lease

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/etcd-drill/etcd-drill/internal/sys/restoreargs"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/restoreargs"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 

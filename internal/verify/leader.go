@@ -3,7 +3,7 @@ package verify
 import (
 	"time"
 
-	"github.com/etcd-drill/etcd-drill/internal/sys/election"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/election"
 )
 
 // slowElection is the time without a leader above which checkLeader warns. A restored cluster normally elects a leader within 6 s of

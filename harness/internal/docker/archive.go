@@ -13,7 +13,7 @@ import (
 
 	"github.com/moby/moby/client"
 
-	"github.com/etcd-drill/etcd-drill/internal/sys/folder"
+	"github.com/etcd-drill/etcd-drill/internal/testcluster/folder"
 )
 
 // copyIn extracts the tar archive that write produces into a directory of a container. The container does not need to be running.

@@ -8,7 +8,7 @@ import (
 	"github.com/moby/moby/api/types/mount"
 
 	"github.com/etcd-drill/etcd-drill/harness"
-	"github.com/etcd-drill/etcd-drill/internal/sys/folder"
+	"github.com/etcd-drill/etcd-drill/internal/testcluster/folder"
 )
 
 // user returns the "UID:GID" that containers run as. With bind mounts, it is the current user, so that this process owns all files; a

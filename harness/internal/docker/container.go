@@ -12,7 +12,7 @@ import (
 	"github.com/moby/moby/api/types/network"
 	"github.com/testcontainers/testcontainers-go"
 
-	"github.com/etcd-drill/etcd-drill/internal/sys/etcdarch"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdarch"
 )
 
 // containerSpec describes a container to create.

@@ -11,8 +11,8 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/etcd-drill/etcd-drill/harness"
-	"github.com/etcd-drill/etcd-drill/internal/sys/faultcommand"
 	"github.com/etcd-drill/etcd-drill/internal/sys/faultydisk"
+	"github.com/etcd-drill/etcd-drill/internal/testcluster/faultcommand"
 )
 
 // In a run with faulty disks, a helper mounts the FUSE file system inside a volume. The engine's directory of volumes is a shared mount, so

@@ -9,7 +9,7 @@ import (
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/client"
 
-	"github.com/etcd-drill/etcd-drill/internal/sys/etcdflag"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdflag"
 )
 
 // createContainer creates a container from a prepared image, without the image's variables that conflict with the container's command.

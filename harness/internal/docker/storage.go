@@ -13,7 +13,7 @@ import (
 	"github.com/moby/moby/api/types/mount"
 	"github.com/moby/moby/client"
 
-	"github.com/etcd-drill/etcd-drill/internal/sys/folder"
+	"github.com/etcd-drill/etcd-drill/internal/testcluster/folder"
 )
 
 // openStorage chooses between bind mounts and volumes. Bind mounts are cheaper, and are used if the engine can access local directories.

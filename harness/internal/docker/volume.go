@@ -16,7 +16,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
-	"github.com/etcd-drill/etcd-drill/internal/sys/folder"
+	"github.com/etcd-drill/etcd-drill/internal/testcluster/folder"
 )
 
 // newVolume creates a volume and its helper container. The helper is never started; it only lets the engine copy files to and from the

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/harness"
-	"github.com/etcd-drill/etcd-drill/internal/sys/assertions"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/assertions"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 	"github.com/etcd-drill/etcd-drill/internal/sys/faultydisk"
 	"github.com/etcd-drill/etcd-drill/internal/sys/goroutines"

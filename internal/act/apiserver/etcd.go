@@ -7,8 +7,8 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/etcd-drill/etcd-drill/internal/etcd/keypage"
 	"github.com/etcd-drill/etcd-drill/internal/k8s/kubediff"
-	"github.com/etcd-drill/etcd-drill/internal/sys/keypage"
 )
 
 // keysPerRead is the maximum number of keys per range request. A Kubernetes object can be up to 1.5 MiB, but most are a few KiB.

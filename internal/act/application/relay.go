@@ -11,8 +11,8 @@ import (
 	"sync"
 
 	"github.com/etcd-drill/etcd-drill/harness"
-	"github.com/etcd-drill/etcd-drill/internal/sys/presence"
 	"github.com/etcd-drill/etcd-drill/internal/sys/tcpproxy"
+	"github.com/etcd-drill/etcd-drill/internal/testcluster/presence"
 )
 
 // Relay gives each member a client URL on loopback that outlives restarts and restores, and can keep the application's requests from the

@@ -7,8 +7,8 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-drill/etcd-drill/harness/identity"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
 	"github.com/etcd-drill/etcd-drill/internal/load/loadtest"
-	"github.com/etcd-drill/etcd-drill/internal/sys/etcdtest"
 )
 
 func TestMain(m *testing.M) { loadtest.Main(m) }

@@ -5,8 +5,8 @@ import (
 
 	"github.com/dustin/go-humanize"
 
+	"github.com/etcd-drill/etcd-drill/internal/etcd/exitcause"
 	"github.com/etcd-drill/etcd-drill/internal/sys/diskspace"
-	"github.com/etcd-drill/etcd-drill/internal/sys/exitcause"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 

@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/etcd-drill/etcd-drill/harness/identity"
-	"github.com/etcd-drill/etcd-drill/internal/sys/metrics"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/metrics"
 )
 
 // Links returns the IDs of the peers that the member is currently connected to, according to its metrics.

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/etcd-drill/etcd-drill/harness/identity"
-	"github.com/etcd-drill/etcd-drill/internal/sys/etcdtest"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
 )
 
 func TestEveryAccountFindsTheSameLeftover(t *testing.T) {

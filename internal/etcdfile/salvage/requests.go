@@ -8,8 +8,8 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
+	"github.com/etcd-drill/etcd-drill/internal/etcd/holes"
 	"github.com/etcd-drill/etcd-drill/internal/etcdfile/wal"
-	"github.com/etcd-drill/etcd-drill/internal/sys/holes"
 )
 
 // contradictions lists entries that would have changed a key of a tree. Each field is an index, or 0 if there is no such entry.

@@ -20,9 +20,9 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/etcd-drill/etcd-drill/internal/etcd/holes"
 	"github.com/etcd-drill/etcd-drill/internal/etcdfile/dbpages"
 	"github.com/etcd-drill/etcd-drill/internal/etcdfile/wal"
-	"github.com/etcd-drill/etcd-drill/internal/sys/holes"
 )
 
 // ErrUnproven means that the files have no state that is provably right.

@@ -5,8 +5,8 @@ import (
 	"iter"
 	"slices"
 
+	"github.com/etcd-drill/etcd-drill/internal/etcd/holes"
 	"github.com/etcd-drill/etcd-drill/internal/etcdfile/dbpages"
-	"github.com/etcd-drill/etcd-drill/internal/sys/holes"
 )
 
 // maxTrees limits the trees of each file that are walked, because they share most of their pages.

@@ -16,8 +16,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdflag"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
-	"github.com/etcd-drill/etcd-drill/internal/sys/etcdflag"
 	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 

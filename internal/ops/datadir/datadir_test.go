@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/etcd-drill/etcd-drill/internal/sys/etcdtest"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
 )
 
 func TestRepeatedRestoresAndUndosKeepAllData(t *testing.T) {

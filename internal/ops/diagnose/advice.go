@@ -9,8 +9,8 @@ import (
 
 	"github.com/dustin/go-humanize/english"
 
+	"github.com/etcd-drill/etcd-drill/internal/etcd/memberstatus"
 	"github.com/etcd-drill/etcd-drill/internal/ops/node"
-	"github.com/etcd-drill/etcd-drill/internal/sys/memberstatus"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 

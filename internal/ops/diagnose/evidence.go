@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/internal/collect/probe"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/metrics"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
-	"github.com/etcd-drill/etcd-drill/internal/sys/metrics"
 )
 
 // This file shows what else is wrong if the files are intact. Nothing in it affects the condition.

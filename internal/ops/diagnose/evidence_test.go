@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/internal/collect/probe"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/exitcause"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/metrics"
 	"github.com/etcd-drill/etcd-drill/internal/ops/node"
-	"github.com/etcd-drill/etcd-drill/internal/sys/exitcause"
-	"github.com/etcd-drill/etcd-drill/internal/sys/metrics"
 )
 
 func TestWhatKeepsAnIntactMemberDown(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/etcd-drill/etcd-drill/internal/sys/exitcause"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/exitcause"
 	"github.com/etcd-drill/etcd-drill/internal/sys/glob"
 )
 

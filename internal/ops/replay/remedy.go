@@ -11,8 +11,8 @@ import (
 
 	"github.com/dustin/go-humanize/english"
 
+	"github.com/etcd-drill/etcd-drill/internal/etcd/holes"
 	"github.com/etcd-drill/etcd-drill/internal/etcdfile/memberfiles"
-	"github.com/etcd-drill/etcd-drill/internal/sys/holes"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 

@@ -12,10 +12,10 @@ import (
 	bolt "go.etcd.io/bbolt"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
+	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/holes"
 	"github.com/etcd-drill/etcd-drill/internal/etcdfile/dbpages"
 	"github.com/etcd-drill/etcd-drill/internal/etcdfile/salvage"
-	"github.com/etcd-drill/etcd-drill/internal/sys/etcdtest"
-	"github.com/etcd-drill/etcd-drill/internal/sys/holes"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 

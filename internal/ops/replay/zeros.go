@@ -11,9 +11,9 @@ import (
 	bolt "go.etcd.io/bbolt"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
+	"github.com/etcd-drill/etcd-drill/internal/etcd/holes"
 	"github.com/etcd-drill/etcd-drill/internal/etcdfile/dbpages"
 	"github.com/etcd-drill/etcd-drill/internal/etcdfile/wal"
-	"github.com/etcd-drill/etcd-drill/internal/sys/holes"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/etcd-drill/etcd-drill/internal/sys/restoreargs"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/restoreargs"
 	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )

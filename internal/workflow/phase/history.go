@@ -7,9 +7,9 @@ import (
 	"slices"
 
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/election"
 	"github.com/etcd-drill/etcd-drill/internal/scenario"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
-	"github.com/etcd-drill/etcd-drill/internal/sys/election"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 

@@ -10,9 +10,9 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/act/admin"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/election"
 	"github.com/etcd-drill/etcd-drill/internal/scenario"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
-	"github.com/etcd-drill/etcd-drill/internal/sys/election"
 )
 
 // Installer gives a scenario's members the builds and flags that its steps call for. The engine and the drills of its histories share it.

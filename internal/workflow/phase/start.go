@@ -15,8 +15,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/collect"
 	"github.com/etcd-drill/etcd-drill/internal/collect/external"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/election"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
-	"github.com/etcd-drill/etcd-drill/internal/sys/election"
 )
 
 // Start starts the original cluster and waits until every member responds.

@@ -12,7 +12,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/act/ownrecovery"
 	"github.com/etcd-drill/etcd-drill/internal/act/userscript"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
-	"github.com/etcd-drill/etcd-drill/internal/sys/faultcommand"
+	"github.com/etcd-drill/etcd-drill/internal/testcluster/faultcommand"
 )
 
 // Credentials returns the credentials with which the user's scripts reach the members.

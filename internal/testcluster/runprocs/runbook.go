@@ -7,9 +7,9 @@ import (
 
 	"github.com/shirou/gopsutil/v4/process"
 
-	"github.com/etcd-drill/etcd-drill/internal/sys/procname"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/procname"
 	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
-	"github.com/etcd-drill/etcd-drill/internal/sys/workdir"
+	"github.com/etcd-drill/etcd-drill/internal/testcluster/workdir"
 )
 
 // nameByPath identifies an etcd that a runbook started, if subprocess.NameVariable is missing, as after "env -i", or cannot be read, as on
