@@ -1,4 +1,4 @@
-// Package deploy serves etcd-drill itself: it embeds the files in this directory that the binary needs.
+// Package deploy serves etcd-drill itself, and no test needs it. It embeds the files in this directory that the binary needs.
 package deploy
 
 import _ "embed"

@@ -51,6 +51,20 @@ func ExampleRehearse() {
 	fmt.Println(result.Result(), result.RTO.Total, result.Verdict.Loss.Writes)
 }
 
+// This example reads the recovery time, the lost writes and the longest gap in writes.
+func ExampleReport() {
+	var r drill.Report // from drill.Rehearse, drilltest.Run or drilltest.Cluster.Report
+
+	fmt.Println("result:", r.Result())                 // "passed", "failed" or "unproved": the verdict, the targets and all other checks
+	fmt.Println("lost writes:", r.Verdict.Loss.Writes) // acknowledged but not recovered; a lower bound if Loss.Unknown is set
+	if r.RTO.Complete {
+		fmt.Println("recovery time:", r.RTO.Total) // from the fault to the first acknowledged write
+	}
+	if r.Clients != nil { // measured in a scenario, and in a rehearsal that keeps quorum
+		fmt.Println("longest gap:", r.Clients.LongestGap.Duration) // the longest time without an acknowledged write
+	}
+}
+
 // This example runs the phases one by one. A test suite can add its own steps between them.
 func ExampleOpen() {
 	ctx := context.Background()

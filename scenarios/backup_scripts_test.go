@@ -69,7 +69,8 @@ var _ = Describe("user-supplied backup and restore scripts", Label("etcd", "full
 			s.Backup = drill.Before
 			s.BackupCommand = must(filepath.Abs("../docs/examples/runbooks/save.sh"))
 			s.Runbook = must(filepath.Abs("../docs/examples/runbooks/restore-newest.sh"))
-			Expect(verdictUnlessKnownCrash(ctx, found.In(s))).To(BeIntact())
+			applied := found.In(spec.Spec{Request: spec.Request(s)})
+			Expect(verdictUnlessKnownCrash(ctx, drill.Spec(applied.Request))).To(BeIntact())
 		})
 	}
 })

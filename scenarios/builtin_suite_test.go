@@ -38,7 +38,7 @@ var _ = Describe("the built-in suite", Label("builtin"), func() {
 
 	DescribeTable("passes", func(ctx SpecContext, name string) {
 		s := builtinSpec(name)
-		if err := spec.Needs(s)(must(suite.runtime.Abilities(ctx))); err != nil {
+		if err := spec.Needs(spec.Spec{Request: spec.Request(s)})(must(suite.runtime.Abilities(ctx))); err != nil {
 			Skip(err.Error())
 		}
 		config := runtimeConfig(suite.suiteConfig)
@@ -130,9 +130,10 @@ func builtinSpec(name string) drill.Spec {
 // passed, or has any other failure.
 func knownBugsIn(entries []byte, s drill.Spec, result drill.Report) (links []string) {
 	GinkgoHelper()
-	parsed := must(spec.ParseScenario(s))
+	request := spec.Spec{Request: spec.Request(s)}
+	parsed := must(spec.ParseScenario(request))
 	ran := hunt.Case{Steps: parsed.Steps, Zones: parsed.Zones, IsFromFile: true}
-	for _, setting := range spec.ScenarioSettings(s, drill.Goals{}) {
+	for _, setting := range spec.ScenarioSettings(request, drill.Goals{}) {
 		ran.Command = append(ran.Command, hunt.Flag{"--" + setting.Flag, setting.Value})
 	}
 	findings := hunt.New(must(hunt.ParseKnown(entries, func(string) bool { return true }))) // the command checks the flags

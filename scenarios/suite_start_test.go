@@ -32,7 +32,9 @@ func startWorkload(ctx SpecContext, spec drill.Spec, etcdArgs ...string) *drillt
 func withFault(spec drill.Spec) drill.Spec {
 	spec.Fault = cmp.Or(spec.Fault, "kill")
 	spec.Lose = cmp.Or(spec.Lose, faults.All)
-	spec.TLS = spec.TLS || spec.FaultTraits().NeedsTLS
+	if fault, err := spec.ParseFault(); err == nil && fault.Traits().NeedsTLS { // the drill reports an invalid fault
+		spec.TLS = true
+	}
 	return spec
 }
 

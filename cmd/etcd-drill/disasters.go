@@ -28,7 +28,7 @@ func (r *rehearseCommand) planDisasters(context.Context, *pflag.FlagSet) (plan, 
 		chosen = []spec.Disaster{disaster}
 	}
 	r.spec.Backup = drill.Before
-	var specs []drill.Spec
+	var specs []spec.Spec
 	for _, disaster := range chosen {
 		s := disaster.In(r.spec)
 		if reason := disaster.Skip(s); reason != "" {
@@ -50,7 +50,7 @@ func (d *drillBatch) skipUnsupported(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	var specs []drill.Spec
+	var specs []spec.Spec
 	for _, s := range d.specs {
 		if reason := s.FaultTraits().Unable(abilities); reason != nil {
 			d.flags.skipped = append(d.flags.skipped, report.Skipped{Disaster: s.Disaster, Reason: reason.Error()})

@@ -9,7 +9,6 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/etcd-drill/etcd-drill/drill"
 	"github.com/etcd-drill/etcd-drill/harness/linked"
 	"github.com/etcd-drill/etcd-drill/internal/scenario"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
@@ -24,7 +23,7 @@ func addRestoreEtcdFlag(flags *pflag.FlagSet, settings *string) {
 
 // checkRestoreEtcdFlags returns a usage error for an --etcd-flag with which a backup must not, or cannot, be restored on a build.
 func (h *hostFlags) checkRestoreEtcdFlags(ctx context.Context, etcd, settings string) error {
-	s := drill.Spec{Etcd: etcd, EtcdFlags: settings}
+	s := spec.Spec{Request: spec.Request{Etcd: etcd, EtcdFlags: settings}}
 	if err := spec.CheckEtcdFlagsForBackup(s); err != nil {
 		return usage(err)
 	}
@@ -34,7 +33,7 @@ func (h *hostFlags) checkRestoreEtcdFlags(ctx context.Context, etcd, settings st
 
 // checkFlags asks the embedded etcd about Spec.EtcdFlags, and returns a usage error if the members could not start. A different build can
 // have other flags and accept other words, so its flags are rejected only for a malformed number, duration or Boolean.
-func (b *localBuilds) checkFlags(ctx context.Context, s drill.Spec, isEmbedded bool) error {
+func (b *localBuilds) checkFlags(ctx context.Context, s spec.Spec, isEmbedded bool) error {
 	var invalid []error
 	for setting := range strings.FieldsSeq(s.EtcdFlags) {
 		rejection := b.rejection(ctx, linked.Etcd().Program, setting)

@@ -27,6 +27,7 @@ func TestMetricsReportTheWorstDrill(t *testing.T) {
 	failed.Verdict.Outcome = verify.Damaged
 	rejected := passed
 	rejected.OwnCheck = &report.OwnCheck{Failure: "exit code 1"}
+	missed := report.Hold(passed, report.Goals{RTO: &rtoTarget})
 	for name, c := range map[string]struct {
 		reports []report.Report
 		want    []string
@@ -40,14 +41,14 @@ func TestMetricsReportTheWorstDrill(t *testing.T) {
 			`etcd_drill_keys{command="check",name="m"} 5`,
 		}},
 		"one of two failed": {[]report.Report{passed, failed}, []string{`etcd_drill_passed{command="check",name="m"} 0`}},
-		"a missed target": {[]report.Report{passed.Hold(report.Goals{RTO: &rtoTarget})}, []string{
+		"a missed target": {[]report.Report{missed}, []string{
 			`etcd_drill_passed{command="check",name="m"} 0`,
 			`etcd_drill_target_met{command="check",name="m",target="rto"} 0`,
 		}},
-		"a failed --verify script outranks a missed target": {[]report.Report{passed.Hold(report.Goals{RTO: &rtoTarget}), rejected}, []string{
+		"a failed --verify script outranks a missed target": {[]report.Report{missed, rejected}, []string{
 			`etcd_drill_failure{command="check",name="m",reason="verification"} 1`,
 		}},
-		"the help texts of earlier releases": {[]report.Report{passed.Hold(report.Goals{RTO: &rtoTarget})}, []string{
+		"the help texts of earlier releases": {[]report.Report{missed}, []string{
 			"# HELP etcd_drill_passed 1 if the last test passed, 0 if it failed or has no verdict.",
 			"# HELP etcd_drill_last_run_timestamp_seconds When the last test ended.",
 			"# HELP etcd_drill_target_met 1 if the target was met, 0 if it was missed or not measured.",

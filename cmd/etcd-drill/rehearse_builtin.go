@@ -12,7 +12,6 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/etcd-drill/etcd-drill/deploy"
-	"github.com/etcd-drill/etcd-drill/drill"
 	"github.com/etcd-drill/etcd-drill/internal/hunt"
 	"github.com/etcd-drill/etcd-drill/internal/hunt/explore"
 	"github.com/etcd-drill/etcd-drill/internal/scenario"
@@ -81,7 +80,7 @@ func builtinScenarios(dir fs.FS, suite, selected string) (files []scenarioText, 
 const maxFilledLog = 20_000
 
 // reasonToSkip returns why a built-in scenario cannot run on the machine, or "" if it can.
-func reasonToSkip(s drill.Spec, machine explore.Machine) string {
+func reasonToSkip(s spec.Spec, machine explore.Machine) string {
 	if err := spec.Needs(s)(machine.Abilities); err != nil {
 		return err.Error()
 	}

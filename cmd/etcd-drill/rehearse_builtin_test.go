@@ -8,10 +8,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/etcd-drill/etcd-drill/drill"
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/hunt/explore"
 	"github.com/etcd-drill/etcd-drill/internal/scenario/profile"
+	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/scenarios/builtin"
 )
 
@@ -122,18 +122,18 @@ func TestBuiltinFilesHaveProfilesThatTheirReproductionsKeep(t *testing.T) {
 }
 
 func TestFilesWithMistakesAreSkippedWhereTheyCannotRun(t *testing.T) {
-	specOf := func(files fs.FS, name, restoreCommand string) drill.Spec {
+	specOf := func(files fs.FS, name, restoreCommand string) spec.Spec {
 		text, err := fs.ReadFile(files, name)
 		if err != nil {
 			t.Fatal(err)
 		}
-		s := drill.DefaultSpec()
+		s := spec.DefaultSpec()
 		s.Scenario = string(text)
 		s.RestoreCommand = restoreCommand
 		return s
 	}
 	refusals := specOf(builtin.Files(), "refusals.yaml", "")
-	corrupt := func(command string) drill.Spec {
+	corrupt := func(command string) spec.Spec {
 		return specOf(builtin.RecoveryFiles(), "corrupt-backup.yaml", command)
 	}
 	for _, c := range []struct{ got, want string }{

@@ -26,7 +26,7 @@ var capableMachine = explore.Machine{Abilities: harness.Abilities{Local: true}, 
 func parseRehearse(t *testing.T, args ...string) (*rehearseCommand, *pflag.FlagSet) {
 	t.Helper()
 	r := &rehearseCommand{}
-	r.spec = drill.DefaultSpec()
+	r.spec = spec.DefaultSpec()
 	flags := pflag.NewFlagSet("rehearse", pflag.ContinueOnError)
 	r.addFlags(flags)
 	if err := flags.Parse(args); err != nil {

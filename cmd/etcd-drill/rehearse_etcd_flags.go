@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/etcd-drill/etcd-drill/drill"
 	"github.com/etcd-drill/etcd-drill/harness/host"
 	"github.com/etcd-drill/etcd-drill/harness/linked"
 	"github.com/etcd-drill/etcd-drill/harness/release"
@@ -22,11 +21,12 @@ func (r *rehearseCommand) checkEtcdFlags(ctx context.Context) error {
 	if err := r.builds.checkFlags(ctx, r.spec, r.programOf(r.spec.Etcd) == linked.Etcd().Program); err != nil {
 		return err
 	}
-	return r.checkBuilds(ctx, drill.Spec{Etcd: r.spec.Etcd, EtcdFlags: r.spec.EtcdFlags}) // the mode decides whether other builds run
+	// The mode decides whether other builds run.
+	return r.checkBuilds(ctx, spec.Spec{Request: spec.Request{Etcd: r.spec.Etcd, EtcdFlags: r.spec.EtcdFlags}})
 }
 
 // checkBuildsOfAll returns the first error of checkBuilds.
-func (r *rehearseCommand) checkBuildsOfAll(ctx context.Context, specs []drill.Spec) error {
+func (r *rehearseCommand) checkBuildsOfAll(ctx context.Context, specs []spec.Spec) error {
 	for _, s := range specs {
 		if err := r.checkBuilds(ctx, s); err != nil {
 			return err
@@ -36,7 +36,7 @@ func (r *rehearseCommand) checkBuildsOfAll(ctx context.Context, specs []drill.Sp
 }
 
 // checkBuilds returns a usage error if the builds are known to rule out a rehearsal.
-func (r *rehearseCommand) checkBuilds(ctx context.Context, s drill.Spec) error {
+func (r *rehearseCommand) checkBuilds(ctx context.Context, s spec.Spec) error {
 	if err := spec.CheckBuilds(s, r.askBuilds(ctx, s, nil)); err != nil {
 		return usage(err)
 	}
@@ -44,7 +44,7 @@ func (r *rehearseCommand) checkBuilds(ctx context.Context, s drill.Spec) error {
 }
 
 // checkInstallations returns an error if the runtime cannot run one of a scenario's steps, or if the builds are known to rule one out.
-func (r *rehearseCommand) checkInstallations(ctx context.Context, s drill.Spec, set scenarioSet) error {
+func (r *rehearseCommand) checkInstallations(ctx context.Context, s spec.Spec, set scenarioSet) error {
 	parsed, err := spec.ParseScenario(s)
 	if err != nil {
 		return err
@@ -64,7 +64,7 @@ func (r *rehearseCommand) checkInstallations(ctx context.Context, s drill.Spec, 
 
 // askBuilds returns the spec's builds. Those that are on this machine are asked about the flags of the spec and of the steps, and for their
 // version if it matters. The run asks the others.
-func (r *rehearseCommand) askBuilds(ctx context.Context, s drill.Spec, steps []scenario.Step) []scenario.Build {
+func (r *rehearseCommand) askBuilds(ctx context.Context, s spec.Spec, steps []scenario.Step) []scenario.Build {
 	builds := spec.Builds(s)
 	settings := strings.Fields(s.EtcdFlags)
 	needsVersion := len(builds) > 1 || s.BumpRevision > 0 || len(steps) > 0

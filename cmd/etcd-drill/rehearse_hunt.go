@@ -15,6 +15,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/hunt"
 	"github.com/etcd-drill/etcd-drill/internal/hunt/explore"
 	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
@@ -78,7 +79,7 @@ func (*replayer) IsValid(c hunt.Case) bool {
 func (*replayer) IsSame(a, b hunt.Case) bool {
 	first, firstErr := specsOf(a)
 	second, secondErr := specsOf(b)
-	isSame := func(a, b drill.Spec) bool {
+	isSame := func(a, b spec.Spec) bool {
 		a.Scenario = b.Scenario // the files differ in their settings, which the other fields have too
 		return a == b
 	}
@@ -86,7 +87,7 @@ func (*replayer) IsSame(a, b hunt.Case) bool {
 }
 
 // specsOf returns the rehearsals that a user would get by typing the command.
-func specsOf(c hunt.Case) ([]drill.Spec, error) {
+func specsOf(c hunt.Case) ([]spec.Spec, error) {
 	r, flags, err := parseCase(c)
 	if err != nil {
 		return nil, err
@@ -94,7 +95,7 @@ func specsOf(c hunt.Case) ([]drill.Spec, error) {
 	r.spec.Lose = loseTarget(r.lose)
 	if c.Steps != nil {
 		r.spec.Scenario = c.File()
-		return []drill.Spec{r.spec}, r.spec.Check()
+		return []spec.Spec{r.spec}, r.spec.Check()
 	}
 	if _, err := r.selectMode(flags); err != nil {
 		return nil, err
@@ -109,7 +110,7 @@ func specsOf(c hunt.Case) ([]drill.Spec, error) {
 // parseCase parses and validates the flags of a case.
 func parseCase(c hunt.Case) (*rehearseCommand, *pflag.FlagSet, error) {
 	r := &rehearseCommand{}
-	r.spec = drill.DefaultSpec()
+	r.spec = spec.DefaultSpec()
 	flags := pflag.NewFlagSet("", pflag.ContinueOnError)
 	r.addFlags(flags)
 	if err := flags.Parse(c.Command.Args()); err != nil {
@@ -139,15 +140,15 @@ func (r *replayer) Replay(ctx context.Context, c hunt.Case) (failures []hunt.Fai
 }
 
 // replayOne runs a rehearsal and removes its run directory, so that it does not appear in the history.
-func (r *replayer) replayOne(ctx context.Context, spec drill.Spec, goals drill.Goals) ([]hunt.Failure, error) {
-	r.console.begin(position{}, fmt.Sprintf("shrinking, run %d: %s", len(r.runs)+1, spec.Title()))
+func (r *replayer) replayOne(ctx context.Context, s spec.Spec, goals drill.Goals) ([]hunt.Failure, error) {
+	r.console.begin(position{}, fmt.Sprintf("shrinking, run %d: %s", len(r.runs)+1, s.Title()))
 	opts := r.optionsAt(position{})
 	opts.Keep = drill.KeepNone
 	opts.Goals = goals
 	if r.flags.out != "" {
 		opts.Folder = filepath.Join(r.flags.out, "shrink")
 	}
-	result, err := r.run(ctx, spec, opts)
+	result, err := r.run(ctx, s, opts)
 	if !hasStarted(result) {
 		return nil, errors.Join(err, context.Cause(ctx))
 	}

@@ -7,7 +7,6 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/etcd-drill/etcd-drill/drill"
 	"github.com/etcd-drill/etcd-drill/internal/act/ownrecovery"
 	"github.com/etcd-drill/etcd-drill/internal/hunt/explore"
 	"github.com/etcd-drill/etcd-drill/internal/scenario"
@@ -34,7 +33,7 @@ func ownCodeScenarios(selected string) (scenarioSet, error) {
 }
 
 // reasonToSkipOwnCode returns why a file of ownCodeSuite would test none of the user's code, or "" if it runs.
-func reasonToSkipOwnCode(s drill.Spec, _ explore.Machine) string {
+func reasonToSkipOwnCode(s spec.Spec, _ explore.Machine) string {
 	parsed, _ := spec.ParseScenario(s) // the spec has been checked
 	corrupts := slices.ContainsFunc(parsed.Steps, func(step scenario.Step) bool { return step.Verb == scenario.RestoreCorrupt })
 	if corrupts && s.RestoreCommand == "" {

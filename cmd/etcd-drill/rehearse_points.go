@@ -11,11 +11,11 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/etcd-drill/etcd-drill/drill"
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/hunt"
 	"github.com/etcd-drill/etcd-drill/internal/hunt/explore"
 	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/spec"
 )
 
 // The defaults for a crash point. A single writer makes the same writes in every run, so the member's files are nearly the same too.
@@ -25,21 +25,21 @@ const (
 )
 
 // crashPointSpec returns the rehearsal that crashes a member at --interrupt-at.
-func (r *rehearseCommand) crashPointSpec(flags *pflag.FlagSet) (drill.Spec, error) {
+func (r *rehearseCommand) crashPointSpec(flags *pflag.FlagSet) (spec.Spec, error) {
 	if err := r.validateInterrupt(flags); err != nil {
-		return drill.Spec{}, err
+		return spec.Spec{}, err
 	}
-	spec := r.spec
+	s := r.spec
 	if !flags.Changed("keys") {
-		spec.Keys = crashPointKeys
+		s.Keys = crashPointKeys
 	}
 	if !flags.Changed("workers") {
-		spec.Workers = crashPointWorkers
+		s.Workers = crashPointWorkers
 	}
-	if err := setRecovery(&spec, cmp.Or(r.recovery, "restart"), true); err != nil {
-		return drill.Spec{}, err
+	if err := setRecovery(&s, cmp.Or(r.recovery, "restart"), true); err != nil {
+		return spec.Spec{}, err
 	}
-	return spec, spec.Check()
+	return s, s.Check()
 }
 
 // pointsConfig returns the configuration for drawing crash points. They are parsed like a command that the user has typed, so the command
@@ -51,10 +51,10 @@ func (r *rehearseCommand) pointsConfig(flags *pflag.FlagSet, machine explore.Mac
 		Shard:   r.shard,
 		Machine: machine,
 		IsFixed: func(d explore.Dimension) bool { return flags.Changed(d.Name) },
-		Parse: func(args []string) (drill.Spec, error) {
+		Parse: func(args []string) (spec.Spec, error) {
 			specs, err := specsOf(hunt.Case{Command: hunt.NewCommand(slices.Concat(fixed, args))})
 			if err != nil {
-				return drill.Spec{}, err
+				return spec.Spec{}, err
 			}
 			return specs[0], nil
 		},

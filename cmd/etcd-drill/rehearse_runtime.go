@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"os"
 
-	"github.com/etcd-drill/etcd-drill/drill"
 	"github.com/etcd-drill/etcd-drill/faults"
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/harness/host"
@@ -24,7 +23,7 @@ func (r *rehearseCommand) checkRuntime() error {
 // previewRuntime tells the user of a dry run if the faults would select a different runtime than usual, or prevent the rehearsals. That is
 // only a warning, because the printed commands are meant for other machines. It contacts no runtime for faults that all of them support,
 // and never contacts Kubernetes.
-func (r *rehearseCommand) previewRuntime(ctx context.Context, specs []drill.Spec) {
+func (r *rehearseCommand) previewRuntime(ctx context.Context, specs []spec.Spec) {
 	r.needs = spec.Needs(specs...)
 	lacking := harness.ErrUnsupported
 	bare := harness.Abilities{

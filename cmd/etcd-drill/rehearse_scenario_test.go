@@ -11,13 +11,14 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/etcd-drill/etcd-drill/drill"
+	"github.com/etcd-drill/etcd-drill/internal/spec"
 )
 
 // readScenario returns the spec and the targets of the file at a path.
-func (r *rehearseCommand) readScenario(path string, flags *pflag.FlagSet) (drill.Spec, drill.Goals, error) {
+func (r *rehearseCommand) readScenario(path string, flags *pflag.FlagSet) (spec.Spec, drill.Goals, error) {
 	file, err := readScenarioText(path)
 	if err != nil {
-		return drill.Spec{}, drill.Goals{}, err
+		return spec.Spec{}, drill.Goals{}, err
 	}
 	return r.parseScenario(file, flags)
 }
@@ -32,7 +33,7 @@ func scenarioCommand(t *testing.T, files map[string]string, args ...string) (*re
 		}
 	}
 	r := &rehearseCommand{}
-	r.spec = drill.DefaultSpec()
+	r.spec = spec.DefaultSpec()
 	flags := pflag.NewFlagSet("rehearse", pflag.ContinueOnError)
 	r.addFlags(flags)
 	if err := errors.Join(flags.Parse(args), r.validate(flags)); err != nil {

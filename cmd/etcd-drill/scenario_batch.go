@@ -10,7 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/etcd-drill/etcd-drill/drill"
 	"github.com/etcd-drill/etcd-drill/harness/host"
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/etcd/exitcause"
@@ -23,7 +22,7 @@ import (
 type scenarioBatch struct {
 	*drillBatch
 	shard explore.Shard
-	skip  func(drill.Spec, explore.Machine) string // see scenarioSet
+	skip  func(spec.Spec, explore.Machine) string // see scenarioSet
 }
 
 // run runs the scenarios and prints their results. The returned error determines the exit code.
@@ -100,7 +99,7 @@ func (b scenarioBatch) removeSkipped(ctx context.Context) (skipped []report.Skip
 	if err != nil {
 		return nil, err
 	}
-	var specs []drill.Spec
+	var specs []spec.Spec
 	reasons := map[string]string{}
 	for _, s := range b.specs {
 		reason, isRepeated := reasons[s.ScenarioFile]
@@ -165,7 +164,7 @@ func sharesCPUs(runtimeName string) bool {
 // hasRoom implements overlap.hasRoom.
 func (b scenarioBatch) hasRoom(ctx context.Context, drills []int) bool {
 	end := time.Now().Add(idleInterval)
-	var specs []drill.Spec
+	var specs []spec.Spec
 	for _, i := range drills {
 		specs = append(specs, b.specs[i])
 	}

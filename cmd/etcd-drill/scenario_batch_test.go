@@ -57,8 +57,8 @@ func TestSkippedScenariosDoNotPass(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	batch := scenarioBatch{drillBatch: &drillBatch{flags: &r.drillFlags, specs: []drill.Spec{s}, skipsUnsupported: true}}
-	batch.skip = func(_ drill.Spec, m explore.Machine) string { return "not with etcd " + m.EtcdVersions[0] }
+	batch := scenarioBatch{drillBatch: &drillBatch{flags: &r.drillFlags, specs: []spec.Spec{s}, skipsUnsupported: true}}
+	batch.skip = func(_ spec.Spec, m explore.Machine) string { return "not with etcd " + m.EtcdVersions[0] }
 	if err := batch.run(t.Context()); !errors.Is(err, resultError{result: report.NoVerdict}) {
 		t.Errorf("got %v, want no verdict", err)
 	}
@@ -75,7 +75,7 @@ func TestScenariosRunAtOnceAndAreAllCleanedUp(t *testing.T) {
 	files := map[string]string{"a.yaml": "members: 1\nkeys: 10\nworkers: 1\nsteps: [wait: 2m]"}
 	r, flags := scenarioCommand(t, files, "--runtime", "process", "--out", "out", "--quiet")
 	s, _, err := r.readScenario("a.yaml", flags)
-	batch := &drillBatch{flags: &r.drillFlags, specs: []drill.Spec{s, s, s}}
+	batch := &drillBatch{flags: &r.drillFlags, specs: []spec.Spec{s, s, s}}
 	if err := errors.Join(err, batch.prepare(t.Context())); err != nil {
 		t.Fatal(err)
 	}

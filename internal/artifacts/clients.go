@@ -14,5 +14,5 @@ func (f Folder) WithClients(r report.Report, measurements []ledger.Measurement) 
 			entries = all
 		}
 	}
-	return r.WithClients(measurements, entries)
+	return report.WithClients(r, measurements, entries)
 }

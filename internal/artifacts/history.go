@@ -32,7 +32,7 @@ func History(dir string) (report.History, error) {
 		var summary report.RunSummary
 		var comparison report.Comparison
 		if r, err := f.readReport(); err == nil {
-			summary = r.Past()
+			summary = report.SummaryOf(r)
 		} else if ReadJSON(f.Comparison(), &comparison) == nil {
 			summary = comparison.Past()
 		} else {

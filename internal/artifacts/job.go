@@ -82,7 +82,7 @@ func TrimJobs(dir, backupDir string, limits JobLimits) error {
 		r, err := f.readReport()
 		isJob := err == nil && entry.IsDir() && r.Job != nil && r.Job.Directory == backupDir
 		if isJob && r.RunID == entry.Name() && filelock.StateOf(f.jobMarker()) == filelock.Free { // a run that the user has renamed is kept
-			runs = append(runs, r.Past())
+			runs = append(runs, report.SummaryOf(r))
 		}
 	}
 	slices.SortFunc(runs, func(a, b report.RunSummary) int { return b.At.Compare(a.At) })

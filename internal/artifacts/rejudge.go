@@ -85,8 +85,8 @@ func (f Folder) newJudgement(verdict verify.Verdict, ev storedEvidence) (Judgeme
 	if measured := result.Report.Clients; measured != nil {
 		result.Report = f.WithClients(result.Report, measured.Measurements)
 	}
-	result.Report.StoredKind = result.Report.Kind()
-	result.Report = result.Report.AsObserved().HoldAgain()
+	result.Report.StoredKind = report.KindOf(result.Report)
+	result.Report = report.HoldAgain(report.AsObserved(result.Report))
 	f.withholdResult(&result, ev)
 	return result, nil
 }

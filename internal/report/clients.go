@@ -36,7 +36,7 @@ type ClientFigures struct {
 
 // WithClients returns a copy of the report with the figures of the run and of each step. entries has the ledgers of all measured workloads.
 // Without measurements, the report is unchanged.
-func (r Report) WithClients(measurements []ledger.Measurement, entries ledger.Stream[ledger.Entry]) Report {
+func WithClients(r Report, measurements []ledger.Measurement, entries ledger.Stream[ledger.Entry]) Report {
 	if len(measurements) == 0 {
 		return r
 	}

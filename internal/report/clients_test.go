@@ -51,7 +51,7 @@ func failover(m ledger.Measurement, entries ...[]ledger.Entry) Report {
 		Verdict:  verify.Verdict{Outcome: verify.Intact},
 		Scenario: &Scenario{Steps: []ScenarioStep{stepAt(0, 2.03, "wait: 2s"), stepAt(2.03, 3, "kill: leader"), final}},
 	}
-	return r.WithClients([]ledger.Measurement{m}, entriesOf(slices.Concat(entries...), nil))
+	return WithClients(r, []ledger.Measurement{m}, entriesOf(slices.Concat(entries...), nil))
 }
 
 func TestLongestGap(t *testing.T) {
@@ -83,14 +83,14 @@ func TestLongestGap(t *testing.T) {
 
 func TestClientFiguresOfSteps(t *testing.T) {
 	leaders := []ledger.Leadership{{Member: "m1", Term: 2, Period: periodAt(0, 2)}, {Member: "m3", Term: 3, Period: periodAt(5, 10)}}
-	r := failover(ledger.Measurement{Leaders: leaders}, servedBetween(.125, 2), servedBetween(5, 9.9), []ledger.Entry{
+	r := Hold(failover(ledger.Measurement{Leaders: leaders}, servedBetween(.125, 2), servedBetween(5, 9.9), []ledger.Entry{
 		putAt(2.1, 3.1, ledger.Unknown, "context deadline exceeded"),
 		putAt(2.2, 2.3, ledger.Unknown, "etcdserver: mvcc: database space exceeded"),
 		putAt(2.3, 2.4, ledger.Refused, "raft proposal dropped"),
 		putAt(2.4, 2.5, ledger.Refused, "etcdserver: requested lease not found"),
 		putAt(4.5, 5, ledger.Acknowledged, ""),
 		putAt(9.9, 9.95, ledger.Unknown, "context canceled"),
-	}).Hold(Goals{RTO: new(time.Second)})
+	}), Goals{RTO: new(time.Second)})
 	r.Scenario.MemberChanges = []MemberChange{{Member: "m1", At: second(0)}, {Member: "m2", At: second(0)}, {Member: "m3", At: second(0)}}
 	var got []string
 	for _, row := range r.stepRows() {
@@ -123,7 +123,7 @@ func TestRTOAppliesToTheGapOnlyWithoutRecovery(t *testing.T) {
 	outlasted := failover(ledger.Measurement{Disruptions: []ledger.Period{periodAt(9.6, 9.7)}}, servedBetween(.125, 9.9))
 	pausedInGap := failover(ledger.Measurement{Disruptions: []ledger.Period{periodAt(2, 2.1)}, Excluded: []ledger.Period{periodAt(2.5, 5)}},
 		servedBetween(.125, 2), servedBetween(5, 9.9))
-	unreadable := ended().WithClients(ended().Clients.Measurements, entriesOf(servedBetween(.125, 9.9), errors.New("truncated")))
+	unreadable := WithClients(ended(), ended().Clients.Measurements, entriesOf(servedBetween(.125, 9.9), errors.New("truncated")))
 	for name, c := range map[string]struct {
 		report Report
 		rto    time.Duration
@@ -142,7 +142,7 @@ func TestRTOAppliesToTheGapOnlyWithoutRecovery(t *testing.T) {
 		"an earlier release measured nothing": {older, time.Minute, NoVerdict},
 		"an incomplete ledger proves no pass": {unreadable, time.Minute, NoVerdict},
 	} {
-		if got := c.report.Hold(Goals{RTO: &c.rto}).Result(); got != c.want {
+		if got := Hold(c.report, Goals{RTO: &c.rto}).Result(); got != c.want {
 			t.Errorf("%s: got %s, want %s", name, got, c.want)
 		}
 	}
@@ -161,7 +161,7 @@ func TestClientLinesClaimOnlyWhatWasSeen(t *testing.T) {
 		recovered.RTO = RTO{SignalAt: second(2.03), Complete: true, Total: total}
 		r.RTO = recovered.RTO
 		r.Scenario.Steps[1].Recovery = &recovered
-		return r.WithClients(r.Clients.Measurements, entriesOf(slices.Concat(servedBetween(.125, 2), servedBetween(5, 9.9)), nil))
+		return WithClients(r, r.Clients.Measurements, entriesOf(slices.Concat(servedBetween(.125, 2), servedBetween(5, 9.9)), nil))
 	}
 	served := &ledger.Sample{Reads: ledger.Requests{Sent: 50}, Writes: ledger.Requests{Sent: 50}}
 	failing := &ledger.Sample{

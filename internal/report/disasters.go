@@ -26,7 +26,7 @@ func WriteDisasters(w io.Writer, s Summary, skipped []Skipped) error {
 			lost = r.lossAnswer().Short
 			duration = r.timeAnswer().Short
 		}
-		note := r.Mistake()
+		note := MistakeOf(r)
 		if r.lacksRestore() {
 			note = withoutRestore
 		}
@@ -44,8 +44,8 @@ func WriteDisasters(w io.Writer, s Summary, skipped []Skipped) error {
 	return WriteLines(w, lines)
 }
 
-// Mistake returns a short reason why the drill did not pass, or "" if it passed.
-func (r Report) Mistake() string {
+// MistakeOf returns a short reason why the drill did not pass, or "" if it passed.
+func MistakeOf(r Report) string {
 	switch {
 	case r.Result() == Passed:
 		return ""

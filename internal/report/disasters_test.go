@@ -58,8 +58,8 @@ func TestFirstClauseStopsAtEarliestSeparator(t *testing.T) {
 
 func TestMistakeReportsAMissedTarget(t *testing.T) {
 	rto := time.Second
-	r := Report{Verdict: verify.Verdict{Outcome: verify.Intact}, RTO: RTO{Complete: true, Total: 5 * time.Second}}.Hold(Goals{RTO: &rto})
-	if got := r.Mistake(); !strings.Contains(got, "MISSED") {
+	r := Hold(Report{Verdict: verify.Verdict{Outcome: verify.Intact}, RTO: RTO{Complete: true, Total: 5 * time.Second}}, Goals{RTO: &rto})
+	if got := MistakeOf(r); !strings.Contains(got, "MISSED") {
 		t.Errorf("Mistake() = %q, want the missed target", got)
 	}
 }

@@ -105,14 +105,14 @@ func TestAnEmptyClusterHasNoRecoveryTime(t *testing.T) {
 	r := explainedFailure(verify.ConditionEmpty, "all data")
 	r.RTO.Total = 7700 * time.Millisecond
 	r.RTO.Parts = []Part{{Name: "restore", Duration: r.RTO.Total}}
-	r = r.Hold(Goals{RTO: new(time.Minute)})
+	r = Hold(r, Goals{RTO: new(time.Minute)})
 	var out strings.Builder
 	if err := errors.Join(WriteText(&out, r, Style{}), WriteHTML(&out, Page{Report: r})); err != nil {
 		t.Fatal(err)
 	}
 	hasFigures := strings.Contains(out.String(), "7.7s") || strings.Contains(out.String(), "Lost writes")
-	if hasFigures || r.Past().Recovery != 0 || r.Result() != Failed {
-		t.Errorf("got %s with %s in the history, want a failure without figures in:\n%s", r.Result(), r.Past().Recovery, &out)
+	if hasFigures || SummaryOf(r).Recovery != 0 || r.Result() != Failed {
+		t.Errorf("got %s with %s in the history, want a failure without figures in:\n%s", r.Result(), SummaryOf(r).Recovery, &out)
 	}
 }
 

@@ -19,7 +19,7 @@ const (
 
 // Headline returns the title of a finished drill. Title describes the drill as it was planned, which is corrected here if the recovery did
 // not happen.
-func (r Report) Headline() string {
+func Headline(r Report) string {
 	r.Title = r.titleWithSize()
 	if r.recovered() {
 		return r.Title
@@ -89,7 +89,7 @@ func (r Report) recovered() bool {
 }
 
 // ObservationHeadline returns the title of a finished observation, which describes only what clients saw.
-func (r Report) ObservationHeadline() string {
+func ObservationHeadline(r Report) string {
 	members := pluralize(int64(r.Spec.Members), "member")
 	hadOutage := r.Outage != nil && r.Outage.QuorumLost
 	switch {

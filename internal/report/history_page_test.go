@@ -75,7 +75,7 @@ func TestHistoryLinksStayLocal(t *testing.T) {
 }
 
 func TestUsageErrorsDoNotLowerThePassRate(t *testing.T) {
-	mistake := report.Report{UsageError: true, Failure: "unknown flag"}.Past()
+	mistake := report.SummaryOf(report.Report{UsageError: true, Failure: "unknown flag"})
 	got := historyPage(t, report.RunSummary{At: noon(), Result: report.Passed}, mistake)
 	for _, want := range []string{">100%<", "1 of 1 run, not counting 1 usage error", "2 runs of etcd-drill", "USAGE ERROR"} {
 		if !strings.Contains(got, want) {

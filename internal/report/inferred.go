@@ -20,7 +20,7 @@ type Inferred struct {
 
 // AsObserved returns the report without the details that the drill cannot know about an external recovery, and with Inferred filled in. It
 // also corrects the reports of earlier releases, which filled in such details from the drill's own backup and cluster.
-func (r Report) AsObserved() Report {
+func AsObserved(r Report) Report {
 	if !r.isExternal() {
 		return r
 	}
@@ -64,7 +64,7 @@ func (r Report) inferredFields() (fields []string) {
 	case r.RTO.SignalAt.IsZero():
 	case r.isObservation():
 		fields = append(fields, "outage", "phases", "rto.signalAt")
-	case r.Kind() == KindGameDay:
+	case KindOf(r) == KindGameDay:
 		fields = append(fields, "rto.signalAt", "rto.parts")
 	case r.Backup == nil:
 		fields = append(fields, "rto.signalAt")
@@ -117,7 +117,7 @@ func (p Page) observedEvents() (events []LogLine) {
 		omitted = []string{"started", "first-read", "signalled", "observed", "handed-over"}
 		labels["struck"] = "writes stopped"
 		labels["ready"] = "writes stalled"
-	case r.Kind() == KindGameDay:
+	case KindOf(r) == KindGameDay:
 		omitted = []string{"started", "first-read", "planned", "runbook-ended"}
 		labels["handed-over"] = "outage announced"
 		labels["step"] = "command"

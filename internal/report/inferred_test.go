@@ -22,7 +22,7 @@ func gameDay() report.Report {
 }
 
 func TestExternalRecoveryStatesOnlyWhatWasObserved(t *testing.T) {
-	r := gameDay().AsObserved()
+	r := report.AsObserved(gameDay())
 	forms := allForms(t, r)
 	for form, text := range forms {
 		for _, unobserved := range []string{
@@ -41,7 +41,7 @@ func TestExternalRecoveryStatesOnlyWhatWasObserved(t *testing.T) {
 	if !slices.Contains(r.Inferred.Fields, "verdict.restorePoint") || !slices.Contains(r.Inferred.Unknown, "plan.hashChecked") {
 		t.Errorf("got %+v, want the restore point and the hash check", r.Inferred)
 	}
-	if own := intactDrill().AsObserved(); own.Inferred != nil || own.Plan.Token == "" {
+	if own := report.AsObserved(intactDrill()); own.Inferred != nil || own.Plan.Token == "" {
 		t.Errorf("got %+v and %+v, want the drill's own recovery unchanged", own.Inferred, own.Plan)
 	}
 }
@@ -51,7 +51,7 @@ func TestSameDataIsClaimedOnlyIfTheMembersMatch(t *testing.T) {
 		r := gameDay()
 		r.Inferred = &report.Inferred{ComparedWith: "X"}
 		r.Verdict.Claims[0].State = state
-		if text := allForms(t, r.AsObserved())["text"]; !strings.Contains(text, want) {
+		if text := allForms(t, report.AsObserved(r))["text"]; !strings.Contains(text, want) {
 			t.Errorf("want %q in:\n%s", want, text)
 		}
 	}

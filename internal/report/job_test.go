@@ -15,7 +15,7 @@ func TestFailedJobIsFailedEverywhere(t *testing.T) {
 	if r.Result() != NoVerdict || r.outcome() != verify.Intact {
 		t.Errorf("got result %s and outcome %s", r.Result(), r.outcome())
 	}
-	history := NewHistory("", 0, []RunSummary{r.Past()})
+	history := NewHistory("", 0, []RunSummary{SummaryOf(r)})
 	var text, page, table, historyPage, annotations, junit strings.Builder
 	err := errors.Join(WriteText(&text, r, Style{}), WriteHTML(&page, Page{Report: r}), WriteHistory(&table, history),
 		WriteHistoryHTML(&historyPage, history), WriteAnnotations(&annotations, Summary{Drills: []Report{r}}), WriteJUnit(&junit, r))

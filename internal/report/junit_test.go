@@ -18,7 +18,7 @@ func TestJUnitMatchesResult(t *testing.T) {
 		{intactDrill(), ""},
 		{damagedDrill(), `name="result"><failure message="`},
 		{abortedDrill(), `name="result"><error message="`},
-		{intactDrill().Hold(goals(1, 0, 0)), `name="target rto"><failure message="RTO MISSED: 5.3s, 1ns allowed"`},
+		{report.Hold(intactDrill(), goals(1, 0, 0)), `name="target rto"><failure message="RTO MISSED: 5.3s, 1ns allowed"`},
 	} {
 		got := render(t, func(w io.Writer) error { return report.WriteJUnit(w, c.drill) })
 		if c.want == "" && (strings.Contains(got, "<failure") || strings.Contains(got, "<error") || !strings.Contains(got, `name="result"`)) {

@@ -37,9 +37,9 @@ func (k Kind) Title() string {
 	}[k]
 }
 
-// Kind returns the kind of the run. Earlier releases did not store it, so it is then derived from the report's sections or, if the run
+// KindOf returns the kind of the run. Earlier releases did not store it, so it is then derived from the report's sections or, if the run
 // ended before it had any, from its title.
-func (r Report) Kind() Kind {
+func KindOf(r Report) Kind {
 	switch {
 	case r.Job != nil:
 		return KindBackup

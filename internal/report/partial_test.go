@@ -26,7 +26,7 @@ func TestPartialRecoveryDoesNotPass(t *testing.T) {
 	if got := other.Result(); got != NoVerdict {
 		t.Errorf("backup of a different cluster: got %s, want %v", got, NoVerdict)
 	}
-	if got := other.Hold(Goals{RPO: &allowed}).Targets[0]; got.Met || !strings.Contains(got.text(), "not from the running cluster") {
+	if got := Hold(other, Goals{RPO: &allowed}).Targets[0]; got.Met || !strings.Contains(got.text(), "not from the running cluster") {
 		t.Errorf("backup of a different cluster: got %s, want an unmeasured target", got.text())
 	}
 }

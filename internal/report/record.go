@@ -93,7 +93,7 @@ func (r Report) scopeLines() []string {
 
 // usedTestCluster reports whether the drill ran a cluster of its own, as opposed to none or the user's.
 func (r Report) usedTestCluster() bool {
-	if kind := r.Kind(); kind == KindObserve || kind == KindRestored || r.Rebuilt {
+	if kind := KindOf(r); kind == KindObserve || kind == KindRestored || r.Rebuilt {
 		return false
 	}
 	_, started := r.phase(PhaseStart)

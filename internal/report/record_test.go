@@ -31,10 +31,10 @@ func TestRecordShowsWhatTheRunStored(t *testing.T) {
 			},
 		},
 		"runbook": {
-			Page{Report: Report{
+			Page{Report: Hold(Report{
 				Phases:  []Phase{{Name: PhaseStart, StartedAt: at}},
 				Scripts: Scripts{Runbook: []ScriptFile{{Path: "/a/restore.sh", SHA256: "cc"}}, BackupCommand: []ScriptFile{{Path: "/a/save"}}},
-			}.Hold(Goals{RTO: new(time.Minute), MaxLost: new(int64(0))})},
+			}, Goals{RTO: new(time.Minute), MaxLost: new(int64(0))})},
 			[]string{
 				date, "cluster=temporary test cluster", "targets=RTO 1m, max-lost 0", "runbook SHA-256 (restore.sh)=cc",
 				"backup command SHA-256 (save)=unknown (the file could not be read)",

@@ -203,8 +203,8 @@ func TestEveryFailureStartsWithTheProblemAndANextStep(t *testing.T) {
 	for want, r := range map[string]report.Report{
 		"acknowledged, but not there":    damagedDrill(),
 		"  wait for a leader: timed out": aborted,
-		"RPO MISSED":                     lossyDrill().Hold(goals(time.Minute, 0, 1000)),
-		"RTO not measured":               unmeasuredDrill().Hold(goals(time.Minute, 0, 0)),
+		"RPO MISSED":                     report.Hold(lossyDrill(), goals(time.Minute, 0, 1000)),
+		"RTO not measured":               report.Hold(unmeasuredDrill(), goals(time.Minute, 0, 0)),
 	} {
 		lines := strings.Split(text(t, r, report.Style{}), "\n")
 		if !strings.Contains(lines[2], want) || !strings.Contains(strings.Join(lines[3:8], "\n"), " Next: ") {

@@ -53,7 +53,7 @@ func TestStepMarks(t *testing.T) {
 		want   string
 	}{
 		"passed":               {restoredScenario(), "passed, passed, passed"},
-		"a target was missed":  {restoredScenario().Hold(Goals{RTO: new(time.Second)}), "passed, failed, passed"},
+		"a target was missed":  {Hold(restoredScenario(), Goals{RTO: new(time.Second)}), "passed, failed, passed"},
 		"failed during a step": {stop(verify.Damaged, false), "passed, failed, not run, not run"},
 		"failed after a step":  {stop(verify.Damaged, true), "passed, failed, not run, not run"},
 		"aborted":              {stop(verify.Inconclusive, false), "passed, no verdict, not run, not run"},

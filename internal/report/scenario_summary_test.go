@@ -42,8 +42,9 @@ func TestHistorySeparatesScenarios(t *testing.T) {
 	unnamed := asScenario(intactDrill(), "", time.Minute)
 	unnamed.Title = "scenario with 3 steps"
 	h := report.NewHistory(".drill", 0, []report.RunSummary{
-		asScenario(intactDrill(), "a.yaml", time.Second).Past(), asScenario(damagedDrill(), "/src/a.yaml", 3*time.Second).Past(),
-		asScenario(intactDrill(), "b.yaml", 9*time.Second).Past(), unnamed.Past(),
+		report.SummaryOf(asScenario(intactDrill(), "a.yaml", time.Second)),
+		report.SummaryOf(asScenario(damagedDrill(), "/src/a.yaml", 3*time.Second)),
+		report.SummaryOf(asScenario(intactDrill(), "b.yaml", 9*time.Second)), report.SummaryOf(unnamed),
 	})
 	want := `Rehearsals: 1 of 1 passed; median recovery time 1m0s
 Scenario Site lost (a.yaml): 1 of 2 passed, 1 failed; median recovery time 2.0s
@@ -64,7 +65,7 @@ Scenario Site lost (b.yaml): 1 of 1 passed; median recovery time 9.0s
 }
 
 func TestScenariosEndWithOneSummary(t *testing.T) {
-	missed := asScenario(intactDrill(), "a.yaml", 2*time.Second).Hold(report.Goals{RTO: new(time.Second)})
+	missed := report.Hold(asScenario(intactDrill(), "a.yaml", 2*time.Second), report.Goals{RTO: new(time.Second)})
 	s := summaryOf(missed, asScenario(intactDrill(), "b.yaml", time.Second))
 	want := `SCENARIO            RESULT  RECOVERY
 Site lost (a.yaml)  FAILED  2.0s      RTO MISSED: 2.0s, 1s allowed
@@ -89,7 +90,7 @@ func TestPageOfScenariosStartsWithTheResultAndTheFailures(t *testing.T) {
 	var runs []report.RunSummary
 	for i := range drills {
 		drills[i].RunID = drills[i].Scenario.File
-		runs = append(runs, drills[i].Past())
+		runs = append(runs, report.SummaryOf(drills[i]))
 	}
 	stored := report.NewHistory(".drill", 0, runs)
 	known := summaryOf(drills[:2]...)
@@ -113,7 +114,7 @@ func TestPageOfScenariosStartsWithTheResultAndTheFailures(t *testing.T) {
 
 func TestListsOfRunsHaveNoEmptyColumn(t *testing.T) {
 	r := asScenario(intactDrill(), "a.yaml", 0)
-	h := report.NewHistory(".drill", 0, []report.RunSummary{r.Past(), r.Past()})
+	h := report.NewHistory(".drill", 0, []report.RunSummary{report.SummaryOf(r), report.SummaryOf(r)})
 	got := render(t, func(w io.Writer) error {
 		return errors.Join(report.WriteScenarios(w, summaryOf(r), 1), report.WriteHistory(w, h), report.WriteHistoryHTML(w, h))
 	})

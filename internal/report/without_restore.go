@@ -7,11 +7,11 @@ const withoutRestore = "without a restore"
 
 // PassedWithoutRestore reports whether the drill passed although nothing was restored, because the members restarted or continued on their
 // own data.
-func (r Report) PassedWithoutRestore() bool { return r.Result() == Passed && r.continued() }
+func PassedWithoutRestore(r Report) bool { return r.Result() == Passed && r.continued() }
 
 // lacksRestore reports whether the drill passed without the restore that it was meant to test. That deserves a warning, which a drill does
 // not if the user has chosen a recovery without a restore.
-func (r Report) lacksRestore() bool { return r.PassedWithoutRestore() && r.Kind().testsRestore() }
+func (r Report) lacksRestore() bool { return PassedWithoutRestore(r) && KindOf(r).testsRestore() }
 
 // testsRestore reports whether a restore is the subject of every run of the kind. In a rehearsal, the user selects the recovery.
 func (k Kind) testsRestore() bool { return k != KindRehearsal }

@@ -23,7 +23,7 @@ func restartedDrill() report.Report {
 func allForms(t *testing.T, r report.Report) map[string]string {
 	t.Helper()
 	summary := report.NewSummary([]report.Report{r}, 0, report.Leftovers{})
-	history := report.NewHistory(".drill", 0, []report.RunSummary{r.Past()})
+	history := report.NewHistory(".drill", 0, []report.RunSummary{report.SummaryOf(r)})
 	forms := map[string]string{}
 	for name, write := range map[string]func(io.Writer) error{
 		"text":         func(w io.Writer) error { return report.WriteText(w, r, report.Style{Color: true}) },
@@ -53,7 +53,7 @@ func TestEveryFormSaysThatNothingWasRestored(t *testing.T) {
 		"players who restart":      {external(restartedDrill(), verify.ExternalRecovery{WentOn: true, People: true}), true},
 		"restore":                  {intactDrill(), false},
 		"restore with the old ID":  {external(restartedDrill(), verify.ExternalRecovery{}), false},
-		"restart that is too slow": {restartedDrill().Hold(goals(1, 0, 0)), false},
+		"restart that is too slow": {report.Hold(restartedDrill(), goals(1, 0, 0)), false},
 	} {
 		forms := allForms(t, test.report)
 		forms["line"] = render(t, func(w io.Writer) error { return report.WriteLine(w, test.report, 0, report.Style{Color: true}) })

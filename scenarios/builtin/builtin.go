@@ -1,6 +1,5 @@
-// Package builtin serves etcd-drill itself: it embeds the scenario files that "etcd-drill rehearse --scenario builtin" runs.
-// docs/builtin-suite.md has the table from which they are derived. It also embeds those of "--scenario builtin/upgrade", which
-// docs/upgrade-recovery.md describes.
+// Package builtin serves etcd-drill itself, and no test needs it. It embeds the scenario files of "rehearse --scenario builtin" (see
+// docs/builtin-suite.md) and of "rehearse --scenario builtin/upgrade" (see docs/upgrade-recovery.md).
 package builtin
 
 import (

@@ -1,5 +1,5 @@
-// Package myapp is an example application that etcd-drill itself uses in its manual and tests. Like most etcd clients, it reads its keys
-// once and then watches them.
+// Package myapp is an example application for the manual of etcd-drill itself, and your tests do not need it. Like most etcd clients, it
+// reads its keys once and then watches them.
 //
 // This package is an example, and not part of the supported API.
 package myapp

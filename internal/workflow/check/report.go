@@ -34,7 +34,7 @@ func (c *backupCheck) Report(runErr error) report.Report {
 	out.Phases = append(d.Events().Durations(artifacts.BackupPhases()), out.Phases...)
 	if b := d.Spec().UserBackup; b.Living == nil && b.Input == nil && out.Backup.RestorePoint != 0 {
 		out.Title = spec.FileTitle(c.specAsFound(), report.DescribeFile(out))
-		out.TellAge(d.Opts().Goals.RPO != nil)
+		report.TellAge(&out, d.Opts().Goals.RPO != nil)
 	}
 	return c.FinishReport(out, runErr)
 }

@@ -37,7 +37,7 @@ func TestCheckVersionsRejectsIncompatibleRestore(t *testing.T) {
 
 func TestSpecsBumpIsRejectedIfEtcdCannotApplyIt(t *testing.T) {
 	for version, rejected := range map[string]bool{"3.4.23": true, "3.5.9": true, "3.5.10": false, "3.7.5": false} {
-		d := &Drill{spec: spec.Spec{BumpRevision: 1000}, restoreEtcd: harness.Prepared{Version: version}}
+		d := &Drill{spec: spec.Spec{Request: spec.Request{BumpRevision: 1000}}, restoreEtcd: harness.Prepared{Version: version}}
 		if err := d.checkSpecBump(); errors.Is(err, spec.ErrUsage) != rejected || (err != nil) != rejected {
 			t.Errorf("a bump on etcd %s: got %v", version, err)
 		}
