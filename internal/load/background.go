@@ -42,6 +42,7 @@ type BackgroundOptions struct {
 // watches start at once. The clients that need writes start with Follow.
 type Background struct {
 	options     BackgroundOptions
+	roster      *roster
 	workload    *Load
 	hasWorkload chan struct{} // closed when workload is set
 	cancel      context.CancelFunc
@@ -51,20 +52,23 @@ type Background struct {
 // StartBackground starts the clients without waiting for any member. The caller must call Stop.
 func StartBackground(ctx context.Context, options BackgroundOptions) *Background {
 	ctx, cancel := context.WithCancel(ctx)
-	b := &Background{options: options, hasWorkload: make(chan struct{}), cancel: cancel}
+	b := &Background{options: options, roster: newRoster(options.Targets), hasWorkload: make(chan struct{}), cancel: cancel}
 	access := options.Access
 	access.WindowBytes = narrowWindowBytes
-	for _, c := range newConnections(options.Targets, access) {
-		b.wg.Go(func() {
+	b.wg.Go(func() {
+		b.roster.newPool(access).runOnEach(ctx, func(_ int, c *connection) {
 			defer c.close()
 			for ; ctx.Err() == nil; await.Sleep(ctx, reconnectInterval) {
 				b.runWhileConnected(ctx, c)
 				c.invalidate()
 			}
 		})
-	}
+	})
 	return b
 }
+
+// AddTargets starts the clients for those of the targets whose names are new.
+func (b *Background) AddTargets(targets []Target) { b.roster.add(targets) }
 
 // Follow adds the clients that need a workload, which must have a Recorder. Call it at most once, and call Stop before Load.Stop.
 func (b *Background) Follow(workload *Load) {

@@ -24,30 +24,9 @@ const (
 	connectTimeout = 250 * time.Millisecond
 )
 
-// cachedTarget caches a target's endpoint for all connections to it, because each lookup puts load on the container engine.
-type cachedTarget struct {
-	Target
-
-	mu        sync.Mutex
-	endpoint  harness.Endpoint
-	err       error
-	fetchedAt time.Time
-}
-
-// Endpoint returns the member's endpoint, which may be stale by up to reconnectInterval.
-func (t *cachedTarget) Endpoint(ctx context.Context) (harness.Endpoint, error) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if time.Since(t.fetchedAt) >= reconnectInterval {
-		t.endpoint, t.err = t.Target.Endpoint(ctx)
-		t.fetchedAt = time.Now()
-	}
-	return t.endpoint, t.err
-}
-
 // connection is a lazily opened connection to one member. It follows the member if its address changes.
 type connection struct {
-	target Target
+	target *member
 	access harness.Access
 
 	mu       sync.Mutex
@@ -56,21 +35,6 @@ type connection struct {
 	healthy  bool  // no request has failed since the connection became ready
 	err      error // result of the last connection attempt
 	failedAt time.Time
-}
-
-// newConnections returns one unopened connection per target.
-func newConnections(targets []Target, access harness.Access) []*connection {
-	connections := make([]*connection, len(targets))
-	for i, target := range targets {
-		connections[i] = &connection{target: target, access: access}
-	}
-	return connections
-}
-
-func closeAll(connections []*connection) {
-	for _, c := range connections {
-		c.close()
-	}
 }
 
 // readyClient returns a connected client, or an error if the member is currently unreachable. The timeout applies to the endpoint lookup.

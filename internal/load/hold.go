@@ -62,7 +62,7 @@ func (l *Load) Hold(ctx context.Context) (stop func()) {
 		onAcquired: sync.OnceFunc(func() { close(acquired) }),
 	}
 	var wg sync.WaitGroup
-	wg.Go(func() { holder.run(ctx, newConnections(l.options.Targets, l.options.Access)) })
+	wg.Go(func() { holder.run(ctx, l.roster.newPool(l.options.Access)) })
 	select {
 	case <-acquired:
 	case <-ctx.Done():
@@ -84,10 +84,10 @@ type lockHolder struct {
 
 // run holds the lock until ctx is done, and switches to the next member whenever a request fails. It closes the connections before it
 // returns.
-func (h *lockHolder) run(ctx context.Context, connections []*connection) {
-	defer closeAll(connections)
+func (h *lockHolder) run(ctx context.Context, connections *pool) {
+	defer connections.close()
 	for n := 0; ctx.Err() == nil; n++ {
-		c := connections[n%len(connections)]
+		c := connections.at(n)
 		if client, err := c.readyClient(ctx, h.load.options.RequestTimeout); err == nil {
 			h.client = client
 			h.member = c.target.Name()

@@ -35,13 +35,12 @@ type Load struct {
 	options  Options
 	recorder *Recorder // never nil, because workers use it to build transaction guards even if there are no readers
 	readers  *readers  // nil unless Options.Recorder is set
-	targets  []Target  // with cached endpoints
+	roster   *roster
 
-	startedAt         time.Time
-	isMeasured        atomic.Bool    // a Meter has been started
-	latestProgress    atomic.Int64   // by clock, when a put other than a standby write was last acknowledged
-	latestServedCalls []atomic.Int64 // by clock and for each target, when the most recent of the workers' acknowledged puts was sent
-	latestTerm        atomic.Int64   // highest Raft term in the response to a write
+	startedAt      time.Time
+	isMeasured     atomic.Bool  // a Meter has been started
+	latestProgress atomic.Int64 // by clock, when a put other than a standby write was last acknowledged
+	latestTerm     atomic.Int64 // highest Raft term in the response to a write
 
 	acknowledged atomic.Int64
 	refused      atomic.Int64
@@ -76,6 +75,7 @@ func Start(ctx context.Context, options Options) (*Load, error) {
 	l := &Load{
 		options:        options,
 		recorder:       options.Recorder,
+		roster:         newRoster(options.Targets),
 		startedAt:      time.Now(),
 		filled:         make(chan struct{}),
 		stopMonitor:    options.Observer.stalls.start(ctx),
@@ -83,24 +83,20 @@ func Start(ctx context.Context, options Options) (*Load, error) {
 		cancelRequests: cancelRequests,
 		drained:        make(chan struct{}),
 	}
-	l.latestServedCalls = make([]atomic.Int64, len(options.Targets))
 	if options.Keys == 0 {
 		close(l.filled)
 	}
-	for _, target := range options.Targets {
-		l.targets = append(l.targets, &cachedTarget{Target: target})
-	}
 	if options.Recorder != nil {
-		l.readers = startReaders(ctx, options, l.targets)
+		l.readers = startReaders(ctx, options, l.roster)
 	} else {
 		l.recorder = NewRecorder(options.DigestKey, nil)
 	}
 
 	var wg sync.WaitGroup
-	var groups [][]*connection // one per workersPerConnection workers
+	var groups []*pool // one per workersPerConnection workers
 	for index := range options.Workers {
 		if index%workersPerConnection == 0 {
-			groups = append(groups, newConnections(l.targets, options.Access))
+			groups = append(groups, l.roster.newPool(options.Access))
 		}
 		connections := groups[len(groups)-1]
 		wg.Go(func() {
@@ -114,12 +110,15 @@ func Start(ctx context.Context, options Options) (*Load, error) {
 	go func() {
 		wg.Wait()
 		for _, connections := range groups {
-			closeAll(connections)
+			connections.close()
 		}
 		close(l.drained)
 	}()
 	return l, nil
 }
+
+// AddTargets makes all clients also use those of the targets whose names are new.
+func (l *Load) AddTargets(targets []Target) { l.roster.add(targets) }
 
 // WaitForWatches waits until the workload's watches have received every write acknowledged so far. It stops waiting for a member that is
 // unreachable, or that has had the writes for 20 seconds without sending the events. The Recorder records the second case.

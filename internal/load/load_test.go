@@ -161,7 +161,7 @@ func TestFailedCompareCreatesNoRevision(t *testing.T) {
 		edits:  []edit{{key: "/w00/k000001", value: "v"}, {key: "/w00/k000002", remove: true}},
 	}
 	l := &Load{options: Options{RequestTimeout: time.Hour}.withDefaults(), recorder: NewRecorder(digestKey(), nil)}
-	entry := newWorker(l, 0, newConnections([]Target{m}, harness.Access{})).write(ctx, client, o)
+	entry := newWorker(l, 0, newRoster([]Target{m}).newPool(harness.Access{})).write(ctx, client, o)
 	if entry.Outcome != ledger.Acknowledged || entry.Owns || entry.Revision != before {
 		t.Errorf("got %+v, want an acknowledged entry at revision %d that owns no revision", entry, before)
 	}

@@ -3,6 +3,7 @@ package load
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -31,7 +32,7 @@ const (
 // sends overlapping standby writes to all members. These go through Raft as a put does, but change nothing.
 type Meter struct {
 	load        *Load
-	connections []*connection
+	connections *pool
 	cancel      context.CancelFunc
 	wg          sync.WaitGroup
 
@@ -43,11 +44,9 @@ type Meter struct {
 // Measure starts a Meter. The caller must stop it before calling StopWriting or Stop.
 func (l *Load) Measure(ctx context.Context) *Meter {
 	ctx, cancel := context.WithCancel(ctx)
-	m := &Meter{load: l, connections: newConnections(l.targets, l.options.Access), cancel: cancel}
+	m := &Meter{load: l, connections: l.roster.newPool(l.options.Access), cancel: cancel}
 	l.isMeasured.Store(true)
-	for _, c := range m.connections {
-		m.wg.Go(func() { m.followLeader(ctx, c) })
-	}
+	m.wg.Go(func() { m.connections.runOnEach(ctx, func(_ int, c *connection) { m.followLeader(ctx, c) }) })
 	m.wg.Go(func() { m.standBy(ctx) })
 	m.awaitLeader(ctx, Patience) // without the first leader, the first election would not count
 	m.mu.Lock()
@@ -83,12 +82,28 @@ func (m *Meter) Stop(ctx context.Context) ledger.Measurement {
 	end := time.Now().UTC()
 	m.cancel()
 	m.wg.Wait()
-	closeAll(m.connections)
+	m.connections.close()
+	return m.until(end)
+}
+
+// SoFar returns the measurement up to now, and flushes the ledger so that it has the writes of that time.
+func (m *Meter) SoFar(ctx context.Context) ledger.Measurement {
+	m.awaitLeader(ctx, leaderPatience)
+	end := time.Now().UTC()
+	if err := m.load.options.Ledger.Flush(); err != nil {
+		m.load.fail(fmt.Errorf("flush ledger: %w", err))
+	}
+	return m.until(end)
+}
+
+func (m *Meter) until(end time.Time) ledger.Measurement {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.measured.To = end
-	m.measured.Excluded = m.load.pace.pausesUntil(end)
-	return m.measured
+	measured := m.measured
+	measured.Leaders = slices.Clone(measured.Leaders)
+	measured.To = end
+	measured.Excluded = m.load.pace.pausesUntil(end)
+	return measured
 }
 
 // standBy sends standby writes while the workers make no progress, until ctx is done.
@@ -116,7 +131,7 @@ func (m *Meter) standBy(ctx context.Context) {
 			continue
 		}
 		w := <-idle
-		w.current = turn % len(m.connections)
+		w.current = m.connections.at(turn)
 		m.wg.Go(func() {
 			w.writeStandby(ctx)
 			idle <- w
@@ -126,7 +141,7 @@ func (m *Meter) standBy(ctx context.Context) {
 
 // writeStandby sends one standby write to the worker's current member, if that is reachable.
 func (w *worker) writeStandby(ctx context.Context) {
-	c := w.connections[w.current]
+	c := w.current
 	client, err := c.readyClient(ctx, w.load.options.RequestTimeout)
 	if err != nil || !w.load.pace.begin(ctx, time.Time{}) {
 		return

@@ -128,28 +128,28 @@ func (o *Observer) tryForbidden(ctx context.Context, client *clientv3.Client, me
 // They report to Options.Observer. The invalid requests end with the writes. The caller must call stop before Load.Stop.
 func (l *Load) Misbehave(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
-	connections := newConnections(l.options.Targets, l.options.Access)
+	connections := l.roster.newPool(l.options.Access)
 	var wg sync.WaitGroup
 	wg.Go(func() { l.sendInvalidRequests(ctx, connections) })
-	for _, c := range connections {
-		wg.Go(func() { l.queryTimeToLive(ctx, c) })
-		wg.Go(func() {
+	wg.Go(func() { connections.runOnEach(ctx, func(_ int, c *connection) { l.queryTimeToLive(ctx, c) }) })
+	wg.Go(func() {
+		connections.runOnEach(ctx, func(_ int, c *connection) {
 			for ; ctx.Err() == nil; await.Sleep(ctx, idleWatchInterval) {
 				l.checkIdleWatches(ctx, c)
 				c.invalidate()
 			}
 		})
-	}
+	})
 	return func() {
 		cancel()
 		wg.Wait()
-		closeAll(connections)
+		connections.close()
 	}
 }
 
 // sendInvalidRequests sends the invalid requests in random order to each member in turn. Before it sends a request, it checks that the
 // member has applied none of the earlier ones.
-func (l *Load) sendInvalidRequests(ctx context.Context, connections []*connection) {
+func (l *Load) sendInvalidRequests(ctx context.Context, connections *pool) {
 	requests := invalidRequests()
 	random := rand.New(rand.NewPCG(l.options.Seed, uint64(len(requests))))
 	random.Shuffle(len(requests), func(i, j int) { requests[i], requests[j] = requests[j], requests[i] })
@@ -167,7 +167,7 @@ func (l *Load) sendInvalidRequests(ctx context.Context, connections []*connectio
 		}
 		due = l.acknowledged.Load() + writesPerInvalidRequest
 		n++
-		c := connections[n%len(connections)]
+		c := connections.at(n)
 		client, err := c.readyClient(ctx, readTimeout)
 		if err != nil {
 			continue

@@ -99,11 +99,12 @@ func (o *OrdinaryClient) endpoints(members []string) (urls []string) {
 // dial connects to the current address of the member that an endpoint names.
 func (o *OrdinaryClient) dial(ctx context.Context, address string) (net.Conn, error) {
 	name, _, _ := net.SplitHostPort(address)
-	i := slices.IndexFunc(o.load.targets, func(t Target) bool { return t.Name() == name })
+	members := o.load.roster.list()
+	i := slices.IndexFunc(members, func(m *member) bool { return m.Name() == name })
 	if i < 0 {
 		return nil, fmt.Errorf("%s is not a member", address)
 	}
-	endpoint, err := o.load.targets[i].Endpoint(ctx)
+	endpoint, err := members[i].Endpoint(ctx)
 	if err != nil {
 		return nil, err
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"reflect"
-	"sync/atomic"
 	"syscall"
 	"testing"
 	"testing/synctest"
@@ -73,16 +72,16 @@ func TestMeasuredWriteIsAbandonedOnlyIfStuck(t *testing.T) {
 		want  time.Duration
 	}{
 		"slow":                            {func(*Load) {}, Patience},
-		"overtaken at a different member": {func(l *Load) { l.latestServedCalls[1].Store(l.clock()) }, Patience},
-		"overtaken at its member":         {func(l *Load) { l.latestServedCalls[0].Store(l.clock()) }, 2 * time.Second},
+		"overtaken at a different member": {func(l *Load) { l.roster.list()[1].latestServedCall.Store(l.clock()) }, Patience},
+		"overtaken at its member":         {func(l *Load) { l.roster.list()[0].latestServedCall.Store(l.clock()) }, 2 * time.Second},
 		"not connected":                   {func(*Load) {}, time.Second},
 		"paused":                          {func(l *Load) { l.PauseWrites() }, 2 * time.Second},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			l := &Load{options: Options{}.withDefaults(), startedAt: time.Now().Add(-time.Minute), latestServedCalls: make([]atomic.Int64, 2)}
+			l := &Load{options: Options{}.withDefaults(), startedAt: time.Now().Add(-time.Minute), roster: &roster{members: []*member{{}, {}}}}
 			l.isMeasured.Store(true)
 			start := time.Now()
-			ctx, cancel := l.limitWrite(t.Context(), 0, func() bool { return name != "not connected" })
+			ctx, cancel := l.limitWrite(t.Context(), l.roster.list()[0], func() bool { return name != "not connected" })
 			defer cancel()
 			time.AfterFunc(2*time.Second, func() { c.event(l) })
 			<-ctx.Done()

@@ -3,6 +3,7 @@ package load
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
@@ -15,19 +16,19 @@ const Patience = 5 * time.Second
 // errAbandoned is the result of a write for which a worker has stopped waiting before Patience was over.
 var errAbandoned = fmt.Errorf("abandoned: %w", context.DeadlineExceeded)
 
-// limitWrite returns the context for a write through the target with the given index. isConnected reports the state of its connection.
+// limitWrite returns the context for a write through a member. isConnected reports the state of its connection.
 //
 // A measured write gets Patience, because a slow write is not an outage. After Options.RequestTimeout, it is abandoned if the same member
 // has acknowledged a later write. It was then probably forwarded to a leader that is gone, and waiting would only idle the worker. It is
 // also abandoned if the member is not connected, or if a pause is waiting for it.
-func (l *Load) limitWrite(ctx context.Context, target int, isConnected func() bool) (context.Context, context.CancelFunc) {
+func (l *Load) limitWrite(ctx context.Context, target *member, isConnected func() bool) (context.Context, context.CancelFunc) {
 	if !l.isMeasured.Load() {
 		return context.WithTimeout(ctx, l.options.RequestTimeout)
 	}
 	sentAt := l.clock()
 	ctx, cancel := context.WithTimeout(ctx, Patience)
 	ctx, abandon := context.WithCancelCause(ctx)
-	mayBeSlow := func() bool { return l.latestServedCalls[target].Load() < sentAt && isConnected() }
+	mayBeSlow := func() bool { return target.latestServedCall.Load() < sentAt && isConnected() }
 	timer := time.AfterFunc(l.options.RequestTimeout, func() {
 		for ctx.Err() == nil && mayBeSlow() && !l.pace.isPaused() {
 			await.Sleep(ctx, standbyInterval)
@@ -42,10 +43,5 @@ func (l *Load) limitWrite(ctx context.Context, target int, isConnected func() bo
 
 // hasServedSince reports whether a member has acknowledged a put that a worker sent after the given time of the clock.
 func (l *Load) hasServedSince(since int64) bool {
-	for i := range l.latestServedCalls {
-		if l.latestServedCalls[i].Load() > since {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(l.roster.list(), func(m *member) bool { return m.latestServedCall.Load() > since })
 }

@@ -62,10 +62,10 @@ func probeNegativeLeaseID(ctx context.Context, p *prober) error {
 
 // onAllMembers calls do concurrently for every member, with a new client and the member's index.
 func (l *Load) onAllMembers(ctx context.Context, do func(client *clientv3.Client, member string, index int) error) error {
-	connections := newConnections(l.options.Targets, l.options.Access)
-	defer closeAll(connections)
+	connections := newRoster(l.options.Targets).newPool(l.options.Access)
+	defer connections.close()
 	var group errgroup.Group
-	for i, c := range connections {
+	for i, c := range connections.all() {
 		group.Go(func() error {
 			client, err := c.awaitClient(ctx)
 			if err != nil {
@@ -208,7 +208,7 @@ func (p *prober) tryAs(ctx context.Context, login harness.Login, requests []test
 	access := p.load.options.Access
 	access.Login = login
 	index := slices.IndexFunc(p.load.options.Targets, func(t Target) bool { return t.Name() == p.member })
-	c := &connection{target: p.load.options.Targets[index], access: access}
+	c := &connection{target: &member{Target: p.load.options.Targets[index]}, access: access}
 	defer c.close()
 	client, err := c.awaitClient(ctx)
 	if err != nil {

@@ -44,15 +44,12 @@ type readers struct {
 	cancel      context.CancelFunc
 	wg          sync.WaitGroup
 
-	// wake ends the pause between a member's watches of all keys. It is keyed by member name.
-	wake map[string]chan struct{}
-
 	mu       sync.Mutex
 	progress map[string]watchProgress // keyed by member name
 }
 
 // startReaders starts the readers in the background. They begin to read and watch as soon as one member has served the baseline.
-func startReaders(ctx context.Context, options Options, targets []Target) *readers {
+func startReaders(ctx context.Context, options Options, members *roster) *readers {
 	ctx, cancel := context.WithCancel(ctx)
 	r := &readers{
 		recorder:    options.Recorder,
@@ -60,33 +57,33 @@ func startReaders(ctx context.Context, options Options, targets []Target) *reade
 		batches:     make(chan struct{}, maxPendingBatches),
 		hasBaseline: make(chan struct{}),
 		cancel:      cancel,
-		wake:        map[string]chan struct{}{},
 		progress:    map[string]watchProgress{},
 	}
-	for _, target := range targets {
-		r.wake[target.Name()] = make(chan struct{})
-		r.progress[target.Name()] = watchProgress{}
+	for _, m := range members.list() {
+		r.progress[m.Name()] = watchProgress{}
 	}
-	r.wg.Go(func() { r.run(ctx, newConnections(targets, options.Access), options.Seed) })
+	r.wg.Go(func() { r.run(ctx, members.newPool(options.Access), options.Seed) })
 	return r
 }
 
 // run reads the baseline and then runs all clients until ctx is done. It closes the connections before it returns.
-func (r *readers) run(ctx context.Context, connections []*connection, seed uint64) {
-	defer closeAll(connections)
+func (r *readers) run(ctx context.Context, connections *pool, seed uint64) {
+	defer connections.close()
 	err := await.Until(ctx, await.Condition{Name: "a member to respond"}, func(ctx context.Context) error {
-		return r.readBaseline(ctx, connections)
+		return r.readBaseline(ctx, connections.all())
 	})
 	if err != nil {
 		return
 	}
 	close(r.hasBaseline)
 	var clients sync.WaitGroup
-	for i, c := range connections {
-		clients.Go(func() { r.watchAllKeys(ctx, c) })
-		clients.Go(func() { r.readSharedKeys(ctx, c, rand.New(rand.NewPCG(seed, uint64(i)))) })
-	}
-	clients.Go(func() { r.watchSharedKeys(ctx, connections, rand.New(rand.NewPCG(seed, uint64(len(connections))))) })
+	clients.Go(func() { connections.runOnEach(ctx, func(_ int, c *connection) { r.watchAllKeys(ctx, c) }) })
+	clients.Go(func() {
+		connections.runOnEach(ctx, func(i int, c *connection) { r.readSharedKeys(ctx, c, rand.New(rand.NewPCG(seed, uint64(i)))) })
+	})
+	clients.Go(func() {
+		r.watchSharedKeys(ctx, connections, rand.New(rand.NewPCG(seed, uint64(len(connections.all())))))
+	})
 	clients.Wait()
 }
 

@@ -26,13 +26,15 @@ const (
 type watchProgress struct {
 	revision int64 // last revision received
 	stalled  bool  // the last watch failed to start or to catch up
+	// wake ends the pause before the next watch. It is nil during the first pause.
+	wake chan struct{}
 }
 
 // watchAllKeys follows all keys on one member from the revision at which the workload started, until ctx is done. It uses a series of short
 // watches, each of which resumes where the previous one stopped.
 func (r *readers) watchAllKeys(ctx context.Context, c *connection) {
 	last := r.recorder.baselineRevision()
-	var wake <-chan struct{} // nil during the first pause, so that even a short workload has a watch that resumes far behind
+	var wake chan struct{} // nil during the first pause, so that even a short workload has a watch that resumes far behind
 	for ctx.Err() == nil {
 		w, err := r.startWatcher(ctx, c, last+1)
 		if err == nil {
@@ -43,14 +45,14 @@ func (r *readers) watchAllKeys(ctx context.Context, c *connection) {
 			last = max(last, summary.Last, w.State().CompactRevision-1)
 		}
 		r.mu.Lock()
-		r.progress[c.target.Name()] = watchProgress{revision: last, stalled: err != nil}
+		r.progress[c.target.Name()] = watchProgress{revision: last, stalled: err != nil, wake: wake}
 		r.mu.Unlock()
 		select {
 		case <-ctx.Done():
 		case <-wake:
 		case <-time.After(allKeysWatchInterval):
 		}
-		wake = r.wake[c.target.Name()]
+		wake = make(chan struct{})
 	}
 }
 
@@ -71,7 +73,7 @@ func (r *readers) startWatcher(ctx context.Context, c *connection, from int64) (
 
 // watchSharedKeys briefly watches the shared keys on each member in turn, until ctx is done. The watches start at a past, current or future
 // revision.
-func (r *readers) watchSharedKeys(ctx context.Context, connections []*connection, random *rand.Rand) {
+func (r *readers) watchSharedKeys(ctx context.Context, connections *pool, random *rand.Rand) {
 	baseline := r.recorder.baselineRevision()
 	for n := 0; ctx.Err() == nil; n++ {
 		latest := r.recorder.LatestRevision()
@@ -82,7 +84,7 @@ func (r *readers) watchSharedKeys(ctx context.Context, connections []*connection
 		case 1: // a future revision
 			from = latest + 1 + random.Int64N(maxRevisionOffset)
 		}
-		c := connections[n%len(connections)]
+		c := connections.at(n)
 		if client, err := c.readyClient(ctx, readTimeout); err == nil {
 			if err := r.runWatchStream(ctx, client, c.target.Name(), from, random); err != nil {
 				c.invalidate()
@@ -155,7 +157,7 @@ func (r *readers) waitForWatches(ctx context.Context) {
 			}
 			behind = fmt.Errorf("the watch on %s is at revision %d", member, progress.revision)
 			select {
-			case r.wake[member] <- struct{}{}:
+			case progress.wake <- struct{}{}:
 			default: // a watch is open, or this is the first pause
 			}
 		}

@@ -34,14 +34,16 @@ type worker struct {
 	leasedKey   string   // the key, written only by this worker, that it most recently attached to a lease
 	leasedState keyState // the state of leasedKey after that write
 
-	connections []*connection // one per member
-	current     int           // index of the connection in use
+	connections *pool
+	turn        int // selects the next connection
+	current     *connection
 	backoff     time.Duration
 }
 
 // newWorker returns a worker that shares connections with the other workers in its group of workersPerConnection. All workers in a group
 // start with the same member, so the group initially opens only one connection.
-func newWorker(l *Load, index int, connections []*connection) *worker {
+func newWorker(l *Load, index int, connections *pool) *worker {
+	turn := index / workersPerConnection
 	return &worker{
 		load:        l,
 		index:       index,
@@ -50,7 +52,8 @@ func newWorker(l *Load, index int, connections []*connection) *worker {
 		digest:      ledger.Digester(l.options.DigestKey),
 		random:      rand.New(rand.NewPCG(l.options.Seed, uint64(index))),
 		connections: connections,
-		current:     (index / workersPerConnection) % len(connections),
+		turn:        turn,
+		current:     connections.at(turn),
 	}
 }
 
@@ -61,10 +64,10 @@ func (w *worker) run(runCtx, requestCtx context.Context) {
 	firstTurn := time.Now().Add(time.Duration(w.index) * time.Second / throttledRate)
 	for runCtx.Err() == nil {
 		// Skip an unreachable member before sending, because a write that was never sent needs no ledger entry.
-		client, err := w.connections[w.current].readyClient(runCtx, w.load.options.RequestTimeout)
+		client, err := w.current.readyClient(runCtx, w.load.options.RequestTimeout)
 		if admit := w.load.options.Admit; err == nil && admit != nil {
 			if err = admit(runCtx, client); errors.Is(err, ErrReconnect) {
-				w.connections[w.current].discard(client)
+				w.current.discard(client)
 			}
 		}
 		if err != nil {
@@ -87,14 +90,14 @@ func (w *worker) run(runCtx, requestCtx context.Context) {
 			}
 			continue
 		}
-		w.connections[w.current].invalidate()
+		w.current.invalidate()
 		w.switchMember(runCtx)
 	}
 }
 
 // write sends one operation and returns its ledger entry.
 func (w *worker) write(ctx context.Context, client *clientv3.Client, op operation) ledger.Entry {
-	ctx, cancel := w.load.limitWrite(ctx, w.current, func() bool { return client.ActiveConnection().GetState() == connectivity.Ready })
+	ctx, cancel := w.load.limitWrite(ctx, w.current.target, func() bool { return client.ActiveConnection().GetState() == connectivity.Ready })
 	defer cancel()
 	entry := ledger.Entry{Worker: w.index}
 	var compares []clientv3.Cmp
@@ -113,12 +116,12 @@ func (w *worker) write(ctx context.Context, client *clientv3.Client, op operatio
 	entry.Changes = op.changes(w.digest)
 	sentAt := time.Now()
 	result, err := w.load.execute(ctx, client, op, compares, &entry)
-	w.load.options.Observer.checkWrite(w.grants, op, w.connections[w.current].target.Name(), sentAt, err)
+	w.load.options.Observer.checkWrite(w.grants, op, w.current.target.Name(), sentAt, err)
 	if err != nil {
 		return entry
 	}
 	if entry.ShowsAvailability() && w.load.isMeasured.Load() {
-		storeMax(&w.load.latestServedCalls[w.current], int64(sentAt.Sub(w.load.startedAt)))
+		storeMax(&w.current.target.latestServedCall, int64(sentAt.Sub(w.load.startedAt)))
 	}
 	if !entry.Else {
 		w.updateKeyStates(op, entry.Revision)
@@ -143,7 +146,7 @@ func (w *worker) resolveGuards(guards []guard, states map[string]keyState) (comp
 // write was sent.
 func (w *worker) recordReads(result writeResult, floor int64) {
 	for _, read := range result.reads {
-		read.request.Member = w.connections[w.current].target.Name()
+		read.request.Member = w.current.target.Name()
 		read.request.Floor = floor
 		w.load.recorder.recordRead(read.request, result.header, read.response)
 	}
@@ -179,7 +182,8 @@ func (w *worker) updateKeyStates(op operation, revision int64) {
 
 // switchMember selects the next member and backs off.
 func (w *worker) switchMember(ctx context.Context) {
-	w.current = (w.current + 1) % len(w.connections)
+	w.turn++
+	w.current = w.connections.at(w.turn)
 	w.backoff = min(max(2*w.backoff, minBackoff), maxBackoff)
 	await.Sleep(ctx, w.backoff)
 }

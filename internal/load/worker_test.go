@@ -20,7 +20,7 @@ func TestWriteTimeoutAndCancellation(t *testing.T) {
 	m.Signal(t, syscall.SIGSTOP)
 	newTestWorker := func(timeout time.Duration) *worker {
 		l := &Load{options: Options{RequestTimeout: timeout}.withDefaults(), recorder: NewRecorder(digestKey(), nil)}
-		return newWorker(l, 0, newConnections([]Target{m}, harness.Access{}))
+		return newWorker(l, 0, newRoster([]Target{m}).newPool(harness.Access{}))
 	}
 	shortTimeout := newTestWorker(300 * time.Millisecond)
 	longTimeout := newTestWorker(time.Hour)

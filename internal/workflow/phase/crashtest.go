@@ -89,7 +89,6 @@ func newCrashTest(parent *Drill, cluster *harness.Cluster, origin dataOrigin) (*
 	d.spec.During = spec.AnyMoment
 	d.spec.Runbook = ""
 	d.spec.UserBackup = nil
-	d.history.joiners = nil
 	backup := parent.spec.UserBackup
 	d.policy = policy{
 		noReaders:         backup != nil && backup.WritesOnly,

@@ -18,8 +18,7 @@ type history struct {
 	number    int    // from 1
 	parent    *Drill // the scenario's drill
 	installer *Installer
-	joiners   []string // the members that may be added later, which the workload then uses too
-	oldest    int      // the first of the builds that the history's members have had
+	oldest    int // the first of the builds that the history's members have had
 }
 
 // HistoryConfig describes one of a scenario's histories.
@@ -27,8 +26,6 @@ type HistoryConfig struct {
 	// Previous is the drill of the preceding history, or nil for the first.
 	Previous  *Drill
 	Installer *Installer
-	// Joiners are the members that steps may add.
-	Joiners []string
 	// Required returns the history's checks, given its spec.
 	Required func(spec.Spec) verify.Required
 }
@@ -60,7 +57,6 @@ func (d *Drill) OpenHistory(config HistoryConfig) (*Drill, error) {
 		number:    number,
 		parent:    d,
 		installer: config.Installer,
-		joiners:   config.Joiners,
 		oldest:    len(config.Installer.Builds) - 1,
 	}
 	config.Installer.newest = 0
