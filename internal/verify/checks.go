@@ -356,16 +356,6 @@ func MemberChecks() (perMember []Check) {
 	return perMember
 }
 
-// checksAfter returns the checks whose claims cannot be judged from evidence in the given format.
-func checksAfter(format int) (later []Check) {
-	for _, info := range checks() {
-		if format < info.since {
-			later = append(later, info.check)
-		}
-	}
-	return later
-}
-
 // The stages of a run, in the order in which their checks get a result.
 const (
 	dataStage = iota

@@ -5,10 +5,6 @@ import (
 	"slices"
 )
 
-// firstHashRangeFormat is the first evidence format in which hashes are only compared if they cover the same revisions, and in which a
-// hash that cannot be compared prevents a verdict.
-const firstHashRangeFormat = 5
-
 // failMember records that a member's keys or history differ from the reference. Clients see the difference even if HashKV is equal.
 func (j *judge) failMember(f Finding, format string, args ...any) {
 	if j.ev.Origin == nil && j.sameHash(f.Member) { // if the user took the backup (Origin is set), the old cluster's hash is unknown
@@ -20,7 +16,7 @@ func (j *judge) failMember(f Finding, format string, args ...any) {
 // reportHashMismatch records that a member's HashKV differs from the reference's. If the keys and history are the same, HashKV itself is
 // broken and cannot be trusted to detect diverged members. If the two hashes cover different revisions, the check has not run.
 func (j *judge) reportHashMismatch(m Member) {
-	if from := j.referenceHashFrom(); j.ev.Format >= firstHashRangeFormat && !sameCompactRevision(m.HashFrom, from) {
+	if from := j.referenceHashFrom(); rulesOf(j.ev.Format).requiresHashRange && !sameCompactRevision(m.HashFrom, from) {
 		j.findings.skip(CheckMembers, Finding{Kind: NoEvidence, Member: m.Name},
 			"the HashKV of member %s was not compared, because it starts at revision %d and the HashKV of %s starts at revision %d",
 			m.Name, max(m.HashFrom, 0), j.hashReferenceName(), max(from, 0))
@@ -40,7 +36,7 @@ func (j *judge) reportHashMismatch(m Member) {
 // backup's. That happens if the user's runbook compacted the restored cluster: until it is restarted, etcd responds to a request for the
 // compacted revision with the hash that it computed before the compaction.
 func (j *judge) hashRangeDiffers(m Member) bool {
-	if j.ev.Format >= firstHashRangeFormat {
+	if rulesOf(j.ev.Format).requiresHashRange {
 		return false
 	}
 	comparedWithBackup := j.ev.Source != nil && !j.ref.compactedAfterRestore()

@@ -8,9 +8,9 @@ func TestOnlyHashesOfTheSameRangeAreCompared(t *testing.T) {
 		from   int64 // where the differing hash starts; the others cover the whole history
 		want   Outcome
 	}{
-		"the same range":                    {format: firstHashRangeFormat, from: -1, want: Damaged},
-		"a different range":                 {format: firstHashRangeFormat, from: 3, want: Inconclusive},
-		"a different range in a stored run": {format: firstHashRangeFormat - 1, from: 3, want: Damaged},
+		"the same range":                    {format: 5, from: -1, want: Damaged},
+		"a different range":                 {format: 5, from: 3, want: Inconclusive},
+		"a different range in a stored run": {format: 4, from: 3, want: Damaged},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(seeded(3), ordinary)

@@ -5,9 +5,6 @@ import (
 	"slices"
 )
 
-// requiredFormat is the first evidence format that declares its required checks.
-const requiredFormat = 5
-
 // The subjects of CheckClients.
 const (
 	SubjectReads  = "reads"

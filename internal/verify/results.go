@@ -119,7 +119,7 @@ func (v Verdict) withResults(results []Result) Verdict {
 // there was no crash test.
 func (v Verdict) conclude(ev Evidence, crashTest *Verdict) Verdict {
 	v = v.explained(ev)
-	if ev.Format < requiredFormat {
+	if !rulesOf(ev.Format).requiresChecks {
 		return v
 	}
 	if v.Outcome == Intact && len(ev.Shortened) > 0 {

@@ -66,7 +66,7 @@ func TestRequiredChecksNeedPositiveEvidence(t *testing.T) {
 			if slices.ContainsFunc(v.Claims, proved) {
 				t.Errorf("the claim of the missing check is proved: %+v", v.Claims)
 			}
-			ev.Format = requiredFormat - 1
+			ev.Format = 4
 			ev.Required = nil
 			if v, err := Judge(ev, Output{Scratch: inMemory}); err != nil || v.Outcome != Intact || v.Checks != nil {
 				t.Errorf("in format 4: got %+v and error %v, want intact without results", v, err)

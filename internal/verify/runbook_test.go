@@ -126,7 +126,7 @@ func TestWrongDataAfterRunbookHasRemedy(t *testing.T) {
 // compaction. Another has been restarted, so it returns the current hash.
 func TestTheHashOfACompactedRevision(t *testing.T) {
 	w := backupOnly(newWorld(seeded(3), ordinary))
-	w.ev.Format = firstHashRangeFormat - 1
+	w.ev.Format = 4
 	w.ev.Runbook = &ExternalRecovery{ReadOnly: true}
 	w.ev.Source.HashFrom, w.members[0].HashFrom, w.members[1].HashFrom = 3, 3, -1
 	w.members[1].HashKV++

@@ -18,7 +18,7 @@ type MemberVersion struct {
 // checkEtcdVersions checks that each member ran the requested etcd version.
 func (j *judge) checkEtcdVersions() {
 	for _, r := range j.ev.Ran {
-		if r.Version == "" && j.ev.Format >= requiredFormat {
+		if r.Version == "" && rulesOf(j.ev.Format).requiresChecks {
 			j.findings.miss(CheckVersion, r.Member, cmp.Or(r.Unread, "the member reported no version"))
 			continue
 		}
