@@ -51,7 +51,7 @@ var _ = Describe("a node that release ca862fa3 restored", Label("cli", "etcd"), 
 // Each archive contains the backups that a release saved, and the data directory of their member.
 var _ = DescribeTable("a backup that an earlier release saved is replayed with the same result", Label("cli", "etcd"),
 	func(ctx SpecContext, release string) {
-		released := "compat/testdata/" + release + "/"
+		released := "stored/testdata/" + release + "/"
 		u := processUser()
 		Expect(exec.CommandContext(ctx, "tar", "-C", u.home, "-xzf", released+"backup-directory.tar.gz").CombinedOutput()).To(BeEmpty())
 		want := document(must(os.ReadFile(released + "replay.json")))

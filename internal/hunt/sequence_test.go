@@ -32,7 +32,7 @@ func failedSequence(t *testing.T, args, steps string, finding verify.Finding) Re
 }
 
 func TestReleasedKnownFindingsMatchEquivalentSteps(t *testing.T) {
-	entries, err := ParseKnown([]byte(read(t, "../../e2e/compat/testdata/65e0019c/known-findings.yaml")), func(string) bool { return true })
+	entries, err := ParseKnown([]byte(read(t, "../../e2e/stored/testdata/65e0019c/known-findings.yaml")), func(string) bool { return true })
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,4 +1,5 @@
-package compat_test
+// Package stored_test opens the files that each release has stored. The stored runs are tested in internal/artifacts.
+package stored_test
 
 import (
 	"encoding/json"

@@ -1,4 +1,4 @@
-package compat_test
+package repo_test
 
 import (
 	"os"
@@ -10,8 +10,6 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-const root = "../.."
-
 type action struct {
 	Inputs map[string]struct{ Default string }
 	Runs   struct {
@@ -21,11 +19,7 @@ type action struct {
 
 func readAction(t *testing.T) (a action) {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join(root, "action.yml"))
-	if err == nil {
-		err = yaml.Unmarshal(text, &a)
-	}
-	if err != nil {
+	if err := yaml.Unmarshal([]byte(readText(t, "action.yml")), &a); err != nil {
 		t.Fatal(err)
 	}
 	return a
@@ -62,7 +56,7 @@ func TestActionMapsInputsToArguments(t *testing.T) {
 		{map[string]string{"args": "--keep-going"}, "rehearse --out FOLDER --keep none --keep-going"},
 	} {
 		temp := t.TempDir()
-		cmd := exec.CommandContext(t.Context(), "bash", filepath.Join(root, ".github/action/run.sh"))
+		cmd := exec.CommandContext(t.Context(), "bash", ".github/action/run.sh")
 		cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "RUNNER_TEMP=" + temp, "ETCD_DRILL_PROGRAM=" + program}
 		for input, value := range c.inputs {
 			cmd.Env = append(cmd.Env, "INPUT_"+strings.ToUpper(strings.ReplaceAll(input, "-", "_"))+"="+value)
@@ -77,5 +71,25 @@ func TestActionMapsInputsToArguments(t *testing.T) {
 		if err != nil || got != c.want {
 			t.Errorf("%v\n got %s, %v\nwant %s", c.inputs, got, err, c.want)
 		}
+	}
+}
+
+func TestActionPassesLabelsAfterThoseOfTheJob(t *testing.T) {
+	steps := readAction(t).Runs.Steps
+	if got := steps[len(steps)-1].Env["INPUT_LABELS"]; got != "${{ inputs.labels }}" {
+		t.Errorf("INPUT_LABELS = %q, want the value of the input", got)
+	}
+	temp := t.TempDir()
+	program := filepath.Join(temp, "etcd-drill")
+	if err := os.WriteFile(program, []byte("#!/bin/sh\nprintenv ETCD_DRILL_LABELS\n"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	const labels = "participants=Ana, Zoë\nnote=$(id) * a=b"
+	cmd := exec.CommandContext(t.Context(), "bash", ".github/action/run.sh")
+	cmd.Env = []string{
+		"PATH=" + os.Getenv("PATH"), "RUNNER_TEMP=" + temp, "ETCD_DRILL_PROGRAM=" + program, "ETCD_DRILL_LABELS=team=a", "INPUT_LABELS=" + labels,
+	}
+	if out, err := cmd.CombinedOutput(); err != nil || string(out) != "team=a\n"+labels+"\n" {
+		t.Errorf("got %q, %v; want the job's label and then the input's", out, err)
 	}
 }

@@ -1,0 +1,36 @@
+package verify
+
+// rules are the ways of judging that depend on the evidence format. A stored run keeps its verdict, so a rule applies only from the format
+// that introduced it. A rule that is a whole check needs only checkInfo.since.
+type rules struct {
+	// ignoredChecks are the checks whose claims cannot be judged from the evidence.
+	ignoredChecks []Check
+	// allowsMinimumTTL is set if etcd may have raised the TTL of a restored lease.
+	allowsMinimumTTL bool
+	// requiresChecks is set if a run declares its checks, and passes only with positive evidence for each. Otherwise it passes unless a
+	// check reports a problem.
+	requiresChecks bool
+	// requiresHashRange is set if hashes are only compared if they cover the same revisions, and others prevent a verdict.
+	requiresHashRange bool
+	// requiresScenarioCheck is set if every scenario declares a check of its own, even in a Go test.
+	requiresScenarioCheck bool
+	// comparesOwnRestore is set if the user's restore was compared with the old cluster's whole history.
+	comparesOwnRestore bool
+}
+
+// rulesOf returns the rules for evidence in the given format.
+func rulesOf(format int) rules {
+	r := rules{
+		allowsMinimumTTL:      format >= 4,
+		requiresChecks:        format >= 5,
+		requiresHashRange:     format >= 5,
+		requiresScenarioCheck: format >= 7,
+		comparesOwnRestore:    format >= 10,
+	}
+	for _, info := range checks() {
+		if format < info.since {
+			r.ignoredChecks = append(r.ignoredChecks, info.check)
+		}
+	}
+	return r
+}
