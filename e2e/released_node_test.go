@@ -11,12 +11,10 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
-// The archive contains a backup with the key "before", and a data directory that the release restored from it and that has never been
+// Each archive contains a backup with the key "before", and a data directory that the release restored from it and that has never been
 // started. The data that the restore replaced also has the key "after".
-var _ = Describe("a node that release ca862fa3 restored", Label("cli", "etcd"), func() {
-	const plan = "9c7157dc20e6905c-dd13a17a-e230626e013d-311369098210-b704"
-
-	It("is recognized as completed, and can be undone", func(ctx SpecContext) {
+var _ = DescribeTable("a node that an earlier release restored is recognized as completed, and can be undone", Label("cli", "etcd"),
+	func(ctx SpecContext, release, plan string) {
 		// restore contacts the fixed loopback ports that the data lists, which may belong to another process on this machine.
 		probe := exec.CommandContext(ctx, "unshare", "--map-root-user", "--net", "ip", "link", "set", "lo", "up")
 		if out, err := probe.CombinedOutput(); err != nil {
@@ -24,7 +22,8 @@ var _ = Describe("a node that release ca862fa3 restored", Label("cli", "etcd"), 
 		}
 		cluster := newOwnCluster(ctx, "http", "a")
 		a := cluster[0]
-		Expect(exec.CommandContext(ctx, "tar", "-C", a.home, "-xzf", "testdata/node-ca862fa3.tar.gz").CombinedOutput()).To(BeEmpty())
+		archive := "stored/testdata/" + release + "/restored-node.tar.gz"
+		Expect(exec.CommandContext(ctx, "tar", "-C", a.home, "-xzf", archive).CombinedOutput()).To(BeEmpty())
 		a.dataDir = filepath.Join(a.home, "node")
 		isolated := a.put("isolated", []byte(`ip link set lo up && exec `+shell.Quote(a.program)+` "$@"`))
 		restore := func(args ...string) *invocation {
@@ -45,8 +44,10 @@ var _ = Describe("a node that release ca862fa3 restored", Label("cli", "etcd"), 
 		restore("--undo")
 		a.start()
 		cluster.expectKeys(ctx, "after", "before")
-	})
-})
+	},
+	Entry("ca862fa3", "ca862fa3", "9c7157dc20e6905c-dd13a17a-e230626e013d-311369098210-b704"),
+	Entry("3d4243b6", "3d4243b6", "f45c0d9a2b7eac7a-35d353f0-9b4cf3bfd730-318985269020-60d4"),
+)
 
 // Each archive contains the backups that a release saved, and the data directory of their member.
 var _ = DescribeTable("a backup that an earlier release saved is replayed with the same result", Label("cli", "etcd"),
@@ -65,4 +66,5 @@ var _ = DescribeTable("a backup that an earlier release saved is replayed with t
 	},
 	Entry("0.6.0", Label("smoke", "command:replay"), "2a7829e9"),
 	Entry("0.7.0", "65e0019c"),
+	Entry("3d4243b6", Label("full"), "3d4243b6"),
 )

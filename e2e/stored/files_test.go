@@ -16,6 +16,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/benchmark"
 	"github.com/etcd-drill/etcd-drill/internal/hunt"
 	"github.com/etcd-drill/etcd-drill/internal/ops/backupdir"
+	"github.com/etcd-drill/etcd-drill/internal/ops/datadir"
 	"github.com/etcd-drill/etcd-drill/internal/ops/diagnose"
 	"github.com/etcd-drill/etcd-drill/internal/ops/replay"
 	"github.com/etcd-drill/etcd-drill/internal/report"
@@ -23,10 +24,11 @@ import (
 
 // The directories with the files that each release wrote or shipped.
 const (
-	release060 = "testdata/2a7829e9"
-	release070 = "testdata/65e0019c"
-	release080 = "testdata/f6d0a690"
-	release090 = "testdata/c9c376e5"
+	release060      = "testdata/2a7829e9"
+	release070      = "testdata/65e0019c"
+	release080      = "testdata/f6d0a690"
+	release090      = "testdata/c9c376e5"
+	release3d4243b6 = "testdata/3d4243b6"
 )
 
 // openBackups extracts and opens a release's backup directory.
@@ -78,6 +80,39 @@ func TestReleasedBackupDirectoryKeepsWhatWasPromised(t *testing.T) {
 	g.Expect(filepath.Glob(filepath.Join(path, "*.db"))).To(ConsistOf(want))
 }
 
+// The directory has two backups, of which the older was uploaded.
+func TestReleasedBackupRecordsAreComplete(t *testing.T) {
+	g := NewWithT(t)
+	dir, path := openBackups(t, release3d4243b6)
+	source := backupdir.Source{Cluster: 0x81088762dfb0b3be, Host: "vm"}
+	last, err := dir.Last(source)
+	g.Expect(err).NotTo(HaveOccurred())
+	g.Expect(last).To(And(HaveField("Revision", int64(22)), HaveField("Keys", int64(21)), HaveField("Members", 1)))
+	g.Expect(json.Marshal(last)).To(ContainSubstring(`"endpoint":"http://127.0.0.1:27102"`))
+	older := filepath.Join(path, "etcd-20270105T044209Z-81088762dfb0b3be.db")
+	g.Expect(dir.Prune(source, backupdir.Policy{Last: 2})).To(HaveField("Deleted", BeEmpty()))
+	g.Expect(dir.Prune(source, backupdir.Policy{Last: 1})).To(HaveField("Deleted", ConsistOf(older)))
+	g.Expect(filepath.Join(path, "etcd-20270105T044215Z-81088762dfb0b3be.db")).To(BeARegularFile())
+}
+
+// e2e/released_node_test.go also undoes this restore, if the machine has user namespaces.
+func TestReleasedRestoreJournalIsRead(t *testing.T) {
+	g := NewWithT(t)
+	parent := t.TempDir()
+	extract := exec.CommandContext(t.Context(), "tar", "-C", parent, "-xzf", filepath.Join(release3d4243b6, "restored-node.tar.gz"), "node")
+	g.Expect(extract.CombinedOutput()).To(BeEmpty())
+	status, err := datadir.Inspect(datadir.Layout{DataDir: filepath.Join(parent, "node")})
+	g.Expect(err).NotTo(HaveOccurred())
+	g.Expect(status.History).To(ConsistOf(And(
+		HaveField("Kind", datadir.Restore),
+		HaveField("Phase", datadir.Finished),
+		HaveField("Plan", "f45c0d9a2b7eac7a-35d353f0-9b4cf3bfd730-318985269020-60d4"),
+		HaveField("Meta", HaveKeyWithValue("members", "a=http://127.0.0.1:27103")),
+		HaveField("KeptLost", false),
+	)))
+	g.Expect(status.History[0].Kept.DB()).To(BeARegularFile())
+}
+
 func TestReleasedKnownFindingsAreAccepted(t *testing.T) {
 	g := NewWithT(t)
 	for _, release := range []string{release060, release070} {
@@ -93,13 +128,15 @@ func TestReleasedJSONFieldsRemain(t *testing.T) {
 		expectFieldsRemain[replay.Result](t, filepath.Join(release, "replay.json"))
 	}
 	expectFieldsRemain[diagnose.Diagnosis](t, filepath.Join(release070, "diagnose-files.json"))
-	expectFieldsRemain[report.Benchmark](t, filepath.Join(release080, "bench/bench.json"))
-	expectFieldsRemain[report.Benchmark](t, filepath.Join(release090, "bench/bench.json"))
+	expectFieldsRemain[replay.Result](t, filepath.Join(release3d4243b6, "replay.json"))
+	for _, release := range []string{release080, release090, release3d4243b6} {
+		expectFieldsRemain[report.Benchmark](t, filepath.Join(release, "bench/bench.json"))
+	}
 }
 
 func TestReleasedBenchmarkKeepsItsResult(t *testing.T) {
 	g := NewWithT(t)
-	for release, configurations := range map[string]int{release080: 3, release090: 1} {
+	for release, configurations := range map[string]int{release080: 3, release090: 1, release3d4243b6: 1} {
 		stored, err := benchmark.Load(artifacts.Folder(filepath.Join(release, "bench")))
 		g.Expect(err).NotTo(HaveOccurred())
 		g.Expect(stored.Result()).To(Equal(report.Passed), release)

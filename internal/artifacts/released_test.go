@@ -108,6 +108,15 @@ func resultsSinceScenarios() map[string]map[string]report.Result {
 			"commands-failed": report.Failed,
 			"tool-failed":     report.Failed,
 		},
+		"3d4243b6": {
+			"passed":           report.Passed,
+			"mistakes":         report.Passed,
+			"deltas":           report.Passed,
+			"rewound":          report.Passed,
+			"corrupt-accepted": report.Passed, // its restore skipped the hash check, which is only a warning in format 10
+			"mistake-failed":   report.Failed,
+			"commands-failed":  report.Failed,
+		},
 	}
 }
 
