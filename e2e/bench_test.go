@@ -13,11 +13,12 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/drill"
 	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/report/benchreport"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
 // benchmark returns the result that a bench command stored in its --out directory.
-func (p *invocation) benchmark() (b report.Benchmark) {
+func (p *invocation) benchmark() (b benchreport.Benchmark) {
 	GinkgoHelper()
 	Expect(json.Unmarshal(must(os.ReadFile(filepath.Join(p.out, "bench.json"))), &b)).To(Succeed())
 	return b

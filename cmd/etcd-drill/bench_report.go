@@ -12,6 +12,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/benchmark"
 	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/report/benchreport"
 	"github.com/etcd-drill/etcd-drill/internal/sys/glob"
 )
 
@@ -57,7 +58,7 @@ func showBenchmark(folder artifacts.Folder, file string, out output) error {
 		return err
 	}
 	if file == "-" {
-		return errors.Join(report.WriteBenchmarkHTML(os.Stdout, result), errorForResult(result.Result()))
+		return errors.Join(benchreport.WriteHTML(os.Stdout, result), errorForResult(result.Result()))
 	}
 	if file != os.DevNull {
 		if err := folder.RenderBenchmark(result, file); err != nil && file != "" {
@@ -66,8 +67,8 @@ func showBenchmark(folder artifacts.Folder, file string, out output) error {
 			fmt.Fprintf(wrapped(os.Stderr), "Warning: cannot write the HTML report: %v. Use -o FILE to write it elsewhere.\n", err)
 		}
 	}
-	writeText := func(w io.Writer, b report.Benchmark) error {
-		return report.WriteBenchmark(w, b, report.Style{Color: useColor(os.Stdout)})
+	writeText := func(w io.Writer, b benchreport.Benchmark) error {
+		return b.Sheet().WriteText(w, report.Style{Color: useColor(os.Stdout)})
 	}
 	return errors.Join(printResult(out, result, writeText), errorForResult(result.Result()))
 }

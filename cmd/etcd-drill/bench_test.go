@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/report/benchreport"
 )
 
 func TestBuildsGetUniqueNames(t *testing.T) {
@@ -18,7 +18,7 @@ func TestBuildsGetUniqueNames(t *testing.T) {
 		t.Fatal(err)
 	}
 	withEquals := filepath.Join(dir, "opt=2")
-	for list, want := range map[string][]report.BenchBuild{
+	for list, want := range map[string][]benchreport.Build{
 		"3.6.1":                {{Etcd: "3.6.1"}},
 		"opt=2":                {{Etcd: withEquals}},
 		"/a b/bin,v3.6.1":      {{Name: "a-b-bin", Etcd: "/a b/bin"}, {Name: "3.6.1", Etcd: "3.6.1"}},

@@ -20,6 +20,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/ops/diagnose"
 	"github.com/etcd-drill/etcd-drill/internal/ops/replay"
 	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/report/benchreport"
 )
 
 // The directories with the files that each release wrote or shipped.
@@ -130,7 +131,7 @@ func TestReleasedJSONFieldsRemain(t *testing.T) {
 	expectFieldsRemain[diagnose.Diagnosis](t, filepath.Join(release070, "diagnose-files.json"))
 	expectFieldsRemain[replay.Result](t, filepath.Join(release3d4243b6, "replay.json"))
 	for _, release := range []string{release080, release090, release3d4243b6} {
-		expectFieldsRemain[report.Benchmark](t, filepath.Join(release, "bench/bench.json"))
+		expectFieldsRemain[benchreport.Benchmark](t, filepath.Join(release, "bench/bench.json"))
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/report/benchreport"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
@@ -23,7 +24,7 @@ func (f Folder) benchmark() string { return filepath.Join(string(f), "bench.json
 func (f Folder) IsBenchmark() bool { return exists(f.benchmark()) }
 
 // StoreBenchmark writes a benchmark as JSON, with an inventory of its fields.
-func (f Folder) StoreBenchmark(b report.Benchmark) error {
+func (f Folder) StoreBenchmark(b benchreport.Benchmark) error {
 	b.Format = verify.Format
 	text, err := json.Marshal(b)
 	if err == nil {
@@ -44,27 +45,27 @@ func countBenchmark(text []byte) (map[string]int, error) {
 }
 
 // WriteBenchmark writes a benchmark as JSON, HTML and JUnit XML.
-func (f Folder) WriteBenchmark(b report.Benchmark) error {
+func (f Folder) WriteBenchmark(b benchreport.Benchmark) error {
 	return errors.Join(
 		f.StoreBenchmark(b),
-		writeAtomically(f.junit(), func(w io.Writer) error { return report.WriteBenchmarkJUnit(w, b) }),
+		writeAtomically(f.junit(), func(w io.Writer) error { return benchreport.WriteJUnit(w, b) }),
 		f.RenderBenchmark(b, ""),
 	)
 }
 
 // RenderBenchmark writes a benchmark's HTML report to the file or, if file is empty, to the run directory.
-func (f Folder) RenderBenchmark(b report.Benchmark, file string) error {
+func (f Folder) RenderBenchmark(b benchreport.Benchmark, file string) error {
 	if file == "" {
 		file = f.htmlReport()
 	}
 	if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
 		return fmt.Errorf("write %s: %w", file, err)
 	}
-	return writeAtomically(file, func(w io.Writer) error { return report.WriteBenchmarkHTML(w, b) })
+	return writeAtomically(file, func(w io.Writer) error { return benchreport.WriteHTML(w, b) })
 }
 
 // ReadBenchmark reads a stored benchmark, and checks that it can be analyzed. If a part of it has been lost, its Failure says so.
-func (f Folder) ReadBenchmark() (b report.Benchmark, err error) {
+func (f Folder) ReadBenchmark() (b benchreport.Benchmark, err error) {
 	text, err := os.ReadFile(f.benchmark())
 	if err != nil {
 		return b, err
@@ -95,7 +96,7 @@ func (f Folder) ReadBenchmark() (b report.Benchmark, err error) {
 }
 
 // contradictionOfBenchmark returns what shows that a benchmark without an inventory passes only because a part of it is missing, or "".
-func (f Folder) contradictionOfBenchmark(b report.Benchmark, stored report.Result) string {
+func (f Folder) contradictionOfBenchmark(b benchreport.Benchmark, stored report.Result) string {
 	if b.Result() != report.Passed {
 		return ""
 	}
@@ -104,7 +105,7 @@ func (f Folder) contradictionOfBenchmark(b report.Benchmark, stored report.Resul
 	}
 	for _, testCase := range f.storedTestCases() {
 		kind, name, _ := strings.Cut(testCase.Name, " ")
-		hasConfiguration := slices.ContainsFunc(b.Configurations, func(c report.BenchConfiguration) bool { return c.Name == name })
+		hasConfiguration := slices.ContainsFunc(b.Configurations, func(c benchreport.Configuration) bool { return c.Name == name })
 		lacksLimit := kind == "rto" && b.Limits.RTO == 0 || kind == "slowdown" && b.Limits.Slowdown == 0
 		switch {
 		case !testCase.passed():

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/report/benchreport"
 )
 
 func TestAdviceOnReclaimableSpace(t *testing.T) {
@@ -27,7 +28,7 @@ func TestAdviceOnReclaimableSpace(t *testing.T) {
 		b := replayRecorded(t, comparing(30, "base", "same"))
 		for i := range b.Configurations {
 			b.Configurations[i].SizeBytes = test.size
-			b.Configurations[i].Reclaimable = &report.BenchReclaimable{FreeBytes: test.free, OldRevisionBytes: test.old}
+			b.Configurations[i].Reclaimable = &benchreport.Reclaimable{FreeBytes: test.free, OldRevisionBytes: test.old}
 		}
 		text := summary(t, b)
 		hasAdvice := strings.Contains(text, "etcdctl")
@@ -48,7 +49,7 @@ func TestAdviceOnStartingContainers(t *testing.T) {
 		{"docker", 100 * time.Millisecond, ""},
 		{"process", time.Second, ""},
 	} {
-		b := replay(t, comparing(1, ""), func(report.BenchConfiguration) report.RTO {
+		b := replay(t, comparing(1, ""), func(benchreport.Configuration) report.RTO {
 			sample := timed(0.5, 0.5)
 			sample.Parts = append(sample.Parts, report.Part{Name: report.PartStart, Duration: test.start})
 			sample.Total += test.start

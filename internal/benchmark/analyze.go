@@ -6,10 +6,11 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/internal/benchmark/benchstats"
 	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/report/benchreport"
 )
 
 // Analyze returns the benchmark with the medians, comparisons and estimates that follow from its samples. It performs no I/O.
-func Analyze(b report.Benchmark) report.Benchmark {
+func Analyze(b benchreport.Benchmark) benchreport.Benchmark {
 	b.Configurations = slices.Clone(b.Configurations)
 	for i := range b.Configurations {
 		summarize(&b.Configurations[i])
@@ -21,7 +22,7 @@ func Analyze(b report.Benchmark) report.Benchmark {
 }
 
 // summarize sets a configuration's medians.
-func summarize(c *report.BenchConfiguration) {
+func summarize(c *benchreport.Configuration) {
 	c.Median = 0
 	c.Interval = nil
 	c.Phases = nil
@@ -31,18 +32,18 @@ func summarize(c *report.BenchConfiguration) {
 	median := benchstats.Median(totals(*c))
 	c.Median = time.Duration(median.Center)
 	if median.Bounded {
-		c.Interval = &report.Range[time.Duration]{Low: time.Duration(median.Low), High: time.Duration(median.High)}
+		c.Interval = &benchreport.Range[time.Duration]{Low: time.Duration(median.Low), High: time.Duration(median.High)}
 	}
 	for _, part := range c.Samples[0].Parts {
 		if part.Name != report.PartAgree { // it follows the first write
 			median := benchstats.Median(phaseTimes(*c, part.Name))
-			c.Phases = append(c.Phases, report.BenchPhase{Name: part.Name, Median: time.Duration(median.Center)})
+			c.Phases = append(c.Phases, benchreport.Phase{Name: part.Name, Median: time.Duration(median.Center)})
 		}
 	}
 }
 
 // compareBuilds compares each build with the first. Configurations that differ only in their build are adjacent.
-func compareBuilds(b report.Benchmark) (comparisons []report.BenchComparison) {
+func compareBuilds(b benchreport.Benchmark) (comparisons []benchreport.Comparison) {
 	confidence := benchstats.Confidence
 	if b.Limits.Slowdown > 0 {
 		confidence = gateConfidence(len(b.Configurations), len(b.Builds), b.Looks)
@@ -61,8 +62,8 @@ func compareBuilds(b report.Benchmark) (comparisons []report.BenchComparison) {
 }
 
 // compareBackups compares each of the user's backups with the first. Every backup has the same number of configurations, in the same order.
-func compareBackups(b report.Benchmark) (comparisons []report.BenchComparison) {
-	perBackup := slices.IndexFunc(b.Configurations, func(c report.BenchConfiguration) bool { return c.Backup != b.Configurations[0].Backup })
+func compareBackups(b benchreport.Benchmark) (comparisons []benchreport.Comparison) {
+	perBackup := slices.IndexFunc(b.Configurations, func(c benchreport.Configuration) bool { return c.Backup != b.Configurations[0].Backup })
 	if perBackup < 0 {
 		return nil
 	}
@@ -75,9 +76,9 @@ func compareBackups(b report.Benchmark) (comparisons []report.BenchComparison) {
 }
 
 // compare compares the configurations with the given indexes, without applying a limit. Both must have samples.
-func compare(b report.Benchmark, base, candidate int, confidence float64) report.BenchComparison {
+func compare(b benchreport.Benchmark, base, candidate int, confidence float64) benchreport.Comparison {
 	ratio := benchstats.Ratio(totals(b.Configurations[base]), totals(b.Configurations[candidate]), confidence)
-	c := report.BenchComparison{
+	c := benchreport.Comparison{
 		Base:       base,
 		Candidate:  candidate,
 		Slowdown:   ratio.Center - 1,
@@ -85,13 +86,13 @@ func compare(b report.Benchmark, base, candidate int, confidence float64) report
 		Phase:      mostIncreasedPhase(b.Configurations[base], b.Configurations[candidate]),
 	}
 	if ratio.Bounded {
-		c.Interval = &report.Range[float64]{Low: ratio.Low - 1, High: ratio.High - 1}
+		c.Interval = &benchreport.Range[float64]{Low: ratio.Low - 1, High: ratio.High - 1}
 	}
 	return c
 }
 
 // timeSpent returns the sum of the configurations' samples.
-func timeSpent(configurations []report.BenchConfiguration) (sum time.Duration) {
+func timeSpent(configurations []benchreport.Configuration) (sum time.Duration) {
 	for _, c := range configurations {
 		for _, sample := range c.Samples {
 			sum += sample.Total
@@ -108,7 +109,7 @@ func gateConfidence(configurations, builds, looks int) float64 {
 }
 
 // decide applies the slowdown limit. Passing needs evidence as much as failing does: the whole interval must be on one side of the limit.
-func decide(b report.Benchmark, slowdown *report.Range[float64]) report.Result {
+func decide(b benchreport.Benchmark, slowdown *benchreport.Range[float64]) report.Result {
 	switch {
 	case b.Limits.Slowdown == 0:
 		return ""
@@ -122,7 +123,7 @@ func decide(b report.Benchmark, slowdown *report.Range[float64]) report.Result {
 	return report.NoVerdict
 }
 
-func mostIncreasedPhase(base, candidate report.BenchConfiguration) (name string) {
+func mostIncreasedPhase(base, candidate benchreport.Configuration) (name string) {
 	var most float64
 	for _, phase := range candidate.Phases {
 		increase := benchstats.ConsistentIncrease(phaseTimes(base, phase.Name), phaseTimes(candidate, phase.Name))
@@ -135,7 +136,7 @@ func mostIncreasedPhase(base, candidate report.BenchConfiguration) (name string)
 }
 
 // totals returns the recovery time of each sample in nanoseconds.
-func totals(c report.BenchConfiguration) []float64 {
+func totals(c benchreport.Configuration) []float64 {
 	values := make([]float64, len(c.Samples))
 	for i, sample := range c.Samples {
 		values[i] = float64(sample.Total)
@@ -144,7 +145,7 @@ func totals(c report.BenchConfiguration) []float64 {
 }
 
 // phaseTimes returns the duration of the named phase in each sample, in nanoseconds.
-func phaseTimes(c report.BenchConfiguration, name string) []float64 {
+func phaseTimes(c benchreport.Configuration, name string) []float64 {
 	values := make([]float64, len(c.Samples))
 	for i, sample := range c.Samples {
 		for _, part := range sample.Parts {

@@ -7,10 +7,11 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/report/benchreport"
 )
 
 func restoring(count int, paths ...string) Plan {
-	p := Plan{Members: []int{3}, Builds: []report.BenchBuild{{Version: "3.7.5"}}, Count: count}
+	p := Plan{Members: []int{3}, Builds: []benchreport.Build{{Version: "3.7.5"}}, Count: count}
 	for _, path := range paths {
 		p.Backups = append(p.Backups, Backup{Path: path})
 	}
@@ -34,7 +35,7 @@ func TestBackupsGetUniqueNames(t *testing.T) {
 
 func TestBackupsTakeTurnsAtRunningFirst(t *testing.T) {
 	var order []string
-	replay(t, restoring(3, "a", "b"), func(c report.BenchConfiguration) report.RTO {
+	replay(t, restoring(3, "a", "b"), func(c benchreport.Configuration) report.RTO {
 		order = append(order, c.Backup)
 		return timed(1, 1)
 	})
@@ -44,19 +45,19 @@ func TestBackupsTakeTurnsAtRunningFirst(t *testing.T) {
 }
 
 // threeBackups returns a benchmark of backups that take about 4, 2 and 8 seconds with either of two builds.
-func threeBackups(t *testing.T) report.Benchmark {
+func threeBackups(t *testing.T) benchreport.Benchmark {
 	t.Helper()
 	p := restoring(10, "a.db", "b.db", "c.db")
-	p.Builds = []report.BenchBuild{{Name: "base"}, {Name: "pr"}}
+	p.Builds = []benchreport.Build{{Name: "base"}, {Name: "pr"}}
 	p.Limits.Slowdown = 0.2
 	seconds := map[string]float64{"a.db": 4, "b.db": 2, "c.db": 8}
-	b := replay(t, p, func(c report.BenchConfiguration) report.RTO {
+	b := replay(t, p, func(c benchreport.Configuration) report.RTO {
 		return timed(seconds[c.Backup]*(1+0.001*float64(len(c.Samples))), 0)
 	})
 	for i := range b.Configurations {
 		c := &b.Configurations[i]
 		c.SizeBytes = int64(seconds[c.Backup]) << 26
-		c.Reclaimable = &report.BenchReclaimable{FreeBytes: c.SizeBytes - 2<<26}
+		c.Reclaimable = &benchreport.Reclaimable{FreeBytes: c.SizeBytes - 2<<26}
 	}
 	return Analyze(b)
 }

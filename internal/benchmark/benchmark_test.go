@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/report/benchreport"
 )
 
 var update = flag.Bool("update", false, "rewrite the golden file")
@@ -55,16 +56,16 @@ func comparing(count int, builds ...string) Plan {
 	p := Plan{Sizes: []int64{16 << 20}, ValueSizes: []int64{DefaultValueBytes}, Members: []int{3}, Count: count}
 	p.Limits.Slowdown = 0.2
 	for _, name := range builds {
-		p.Builds = append(p.Builds, report.BenchBuild{Name: name, Version: "3.7.5"})
+		p.Builds = append(p.Builds, benchreport.Build{Name: name, Version: "3.7.5"})
 	}
 	return p
 }
 
 // replay runs a plan on verified configurations, and takes each sample from next instead of timing a restore.
-func replay(t *testing.T, p Plan, next func(report.BenchConfiguration) report.RTO) report.Benchmark {
+func replay(t *testing.T, p Plan, next func(benchreport.Configuration) report.RTO) benchreport.Benchmark {
 	t.Helper()
-	r := &run{Plan: p, result: report.Benchmark{Builds: p.Builds, Limits: p.Limits, Looks: len(p.looks()), Folder: "run"}}
-	r.result.Machine = report.BenchMachine{
+	r := &run{Plan: p, result: benchreport.Benchmark{Builds: p.Builds, Limits: p.Limits, Looks: len(p.looks()), Folder: "run"}}
+	r.result.Machine = benchreport.Machine{
 		OS: "linux", Arch: "amd64", CPU: "Z80", CPUs: 2, MemoryBytes: 16 << 30, AvailableBytes: 12 << 30, Runtime: "process", Dir: "data",
 	}
 	r.result.Backups = newRun(p).result.Backups
@@ -89,9 +90,9 @@ func replay(t *testing.T, p Plan, next func(report.BenchConfiguration) report.RT
 }
 
 // replayRecorded replays the first samples of the plan's builds.
-func replayRecorded(t *testing.T, p Plan) report.Benchmark {
+func replayRecorded(t *testing.T, p Plan) benchreport.Benchmark {
 	t.Helper()
-	return replay(t, p, func(c report.BenchConfiguration) report.RTO {
+	return replay(t, p, func(c benchreport.Configuration) report.RTO {
 		return recorded(t, p.Builds[c.Build].Name)[len(c.Samples)]
 	})
 }
@@ -145,7 +146,7 @@ func TestDefaultSamplingDecides(t *testing.T) {
 		random := rand.New(rand.NewPCG(1, 2))
 		counts = map[report.Result]int{}
 		for range trials {
-			b := replay(t, comparing(0, "a", "b"), func(c report.BenchConfiguration) report.RTO {
+			b := replay(t, comparing(0, "a", "b"), func(c benchreport.Configuration) report.RTO {
 				total := float64(pool[random.IntN(len(pool))].Total) + 1e6*random.Float64() // real times have no ties
 				return report.RTO{Total: time.Duration(total * []float64{1, factor}[c.Build])}
 			})
@@ -169,7 +170,7 @@ func TestDefaultSamplingDecides(t *testing.T) {
 }
 
 func TestUndecidedSamplingEndsWhenItTakesTooLong(t *testing.T) {
-	b := replay(t, comparing(0, "a", "b"), func(c report.BenchConfiguration) report.RTO {
+	b := replay(t, comparing(0, "a", "b"), func(c benchreport.Configuration) report.RTO {
 		return report.RTO{Total: time.Minute + time.Duration(len(c.Samples))*time.Second + time.Duration(c.Build)*13100*time.Millisecond}
 	})
 	if n := len(b.Configurations[0].Samples); b.Result() != report.NoVerdict || n != 10 {
@@ -179,7 +180,7 @@ func TestUndecidedSamplingEndsWhenItTakesTooLong(t *testing.T) {
 
 func TestBuildsTakeTurnsAtRunningFirst(t *testing.T) {
 	var order []int
-	replay(t, comparing(3, "a", "b"), func(c report.BenchConfiguration) report.RTO {
+	replay(t, comparing(3, "a", "b"), func(c benchreport.Configuration) report.RTO {
 		order = append(order, c.Build)
 		return report.RTO{Total: time.Second}
 	})
@@ -191,8 +192,8 @@ func TestBuildsTakeTurnsAtRunningFirst(t *testing.T) {
 func TestRTOLimitsTheMedian(t *testing.T) {
 	for rto, want := range map[time.Duration]report.Result{2 * time.Second: report.Passed, 2*time.Second - 1: report.Failed} {
 		p := comparing(3, "")
-		p.Limits = report.BenchLimits{RTO: rto}
-		b := replay(t, p, func(c report.BenchConfiguration) report.RTO {
+		p.Limits = benchreport.Limits{RTO: rto}
+		b := replay(t, p, func(c benchreport.Configuration) report.RTO {
 			return report.RTO{Total: []time.Duration{time.Minute, time.Second, 2 * time.Second}[len(c.Samples)]}
 		})
 		if b.Result() != want {
@@ -202,11 +203,11 @@ func TestRTOLimitsTheMedian(t *testing.T) {
 }
 
 // growing returns a benchmark whose restores take about 1s plus perGiB, and far longer from 4 GiB.
-func growing(t *testing.T, perGiB, rto time.Duration, sizes ...int64) report.Benchmark {
+func growing(t *testing.T, perGiB, rto time.Duration, sizes ...int64) benchreport.Benchmark {
 	t.Helper()
-	p := Plan{Sizes: sizes, ValueSizes: []int64{1024}, Members: []int{1}, Builds: []report.BenchBuild{{Version: "3.7.5"}}, Count: 7}
+	p := Plan{Sizes: sizes, ValueSizes: []int64{1024}, Members: []int{1}, Builds: []benchreport.Build{{Version: "3.7.5"}}, Count: 7}
 	p.Limits.RTO = rto
-	return replay(t, p, func(c report.BenchConfiguration) report.RTO {
+	return replay(t, p, func(c benchreport.Configuration) report.RTO {
 		restore := time.Duration(float64(perGiB) * float64(c.SizeBytes) / gibibyte)
 		if c.SizeBytes >= 4<<30 {
 			restore *= 3
@@ -231,7 +232,7 @@ func TestEstimate(t *testing.T) {
 	if got := *Analyze(remote).Estimates[0].LargestBytes; got != 256<<20 {
 		t.Errorf("got %d bytes for members with unknown memory, want the largest measured size", got)
 	}
-	for name, b := range map[string]report.Benchmark{
+	for name, b := range map[string]benchreport.Benchmark{
 		"no growth":            growing(t, 0, time.Hour, sizes...),
 		"two sizes within RAM": growing(t, 8*time.Second, time.Hour, 1<<20, 1<<30, 8<<30),
 	} {
@@ -256,7 +257,7 @@ func TestNoRangeBelowTheSmallestMeasuredSize(t *testing.T) {
 
 func TestNamesAndConfigurationLines(t *testing.T) {
 	const released = "goos: linux\ngoarch: amd64\ncpu: Z80\n"
-	one := []report.BenchBuild{{Name: "pr"}}
+	one := []benchreport.Build{{Name: "pr"}}
 	for _, test := range []struct {
 		plan         Plan
 		name, header string
@@ -270,7 +271,7 @@ func TestNamesAndConfigurationLines(t *testing.T) {
 		test.plan.Sizes = []int64{16 << 20}
 		test.plan.Members = []int{3}
 		all, _ := test.plan.configurations()
-		header := test.plan.header(report.BenchMachine{OS: "linux", Arch: "amd64", CPU: "Z80"})
+		header := test.plan.header(benchreport.Machine{OS: "linux", Arch: "amd64", CPU: "Z80"})
 		if all[0].Name != test.name || header != test.header {
 			t.Errorf("got %q and %q, want %q and %q", all[0].Name, header, test.name, test.header)
 		}
@@ -283,14 +284,14 @@ func TestSummaries(t *testing.T) {
 	withoutLimit := comparing(30, "base", "same")
 	withoutLimit.Limits.Slowdown = 0
 	var got bytes.Buffer
-	for _, b := range []report.Benchmark{
+	for _, b := range []benchreport.Benchmark{
 		replayRecorded(t, withoutLimit),
 		replayRecorded(t, comparing(30, "base", "same", "slow")),
 		busy,
 		growing(t, 8*time.Second, 20*time.Second, 16<<20, 128<<20, 256<<20),
 		growing(t, 8*time.Second, 2*time.Second, 16<<20, 128<<20, 256<<20),
 	} {
-		if err := report.WriteBenchmark(&got, b, report.Style{}); err != nil {
+		if err := b.Sheet().WriteText(&got, report.Style{}); err != nil {
 			t.Fatal(err)
 		}
 		got.WriteString("----\n")
@@ -302,7 +303,7 @@ func TestChartOfTwoBuilds(t *testing.T) {
 	b := replayRecorded(t, comparing(30, "base", "slow"))
 	b.Machine.CPU = "AMD EPYC"
 	var svg bytes.Buffer
-	if err := report.WriteBenchmarkSVG(&svg, b); err != nil {
+	if err := benchreport.WriteSVG(&svg, b); err != nil {
 		t.Fatal(err)
 	}
 	if strings.Contains(svg.String(), "var(") {
@@ -327,7 +328,7 @@ func golden(t *testing.T, path, got string) {
 
 func TestChartShowsMediansAndSpread(t *testing.T) {
 	var svg bytes.Buffer
-	if err := report.WriteBenchmarkSVG(&svg, growing(t, 8*time.Second, 0, 200<<20, 100<<20)); err != nil {
+	if err := benchreport.WriteSVG(&svg, growing(t, 8*time.Second, 0, 200<<20, 100<<20)); err != nil {
 		t.Fatal(err)
 	}
 	// The axes end at 200 MiB and 3s. The 100 MiB backup takes 1.781s ± 0.03s, of which 0.781s are the restore.
@@ -350,8 +351,8 @@ func TestReportsEscapeNames(t *testing.T) {
 	b.Builds[1].Name = hostile
 	b.Backup = hostile
 	b.Configurations[1].Name = hostile
-	for name, write := range map[string]func(io.Writer, report.Benchmark) error{
-		"HTML": report.WriteBenchmarkHTML, "SVG": report.WriteBenchmarkSVG, "JUnit": report.WriteBenchmarkJUnit,
+	for name, write := range map[string]func(io.Writer, benchreport.Benchmark) error{
+		"HTML": benchreport.WriteHTML, "SVG": benchreport.WriteSVG, "JUnit": benchreport.WriteJUnit,
 	} {
 		var out bytes.Buffer
 		if err := write(&out, b); err != nil {

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/internal/benchmark/benchstats"
-	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/report/benchreport"
 )
 
 const (
@@ -17,10 +17,10 @@ const (
 )
 
 // estimates returns an estimate for each series of configurations that differ only in size, if it has enough sizes.
-func estimates(b report.Benchmark) (all []report.BenchEstimate) {
+func estimates(b benchreport.Benchmark) (all []benchreport.Estimate) {
 	type settings struct{ valueBytes, members, build int }
-	series := map[settings][]report.BenchConfiguration{}
-	settingsOf := func(c report.BenchConfiguration) settings { return settings{c.ValueBytes, c.Members, c.Build} }
+	series := map[settings][]benchreport.Configuration{}
+	settingsOf := func(c benchreport.Configuration) settings { return settings{c.ValueBytes, c.Members, c.Build} }
 	for _, c := range b.Configurations {
 		if len(c.Samples) > 0 && c.Backup == "" { // the user's backups differ in more than their size
 			series[settingsOf(c)] = append(series[settingsOf(c)], c)
@@ -36,7 +36,7 @@ func estimates(b report.Benchmark) (all []report.BenchEstimate) {
 	return all
 }
 
-func estimate(b report.Benchmark, series []report.BenchConfiguration) report.BenchEstimate {
+func estimate(b benchreport.Benchmark, series []benchreport.Configuration) benchreport.Estimate {
 	valid := linearLimit(b.Machine, series)
 	var points []benchstats.Point
 	sizes := map[int64]bool{}
@@ -50,16 +50,16 @@ func estimate(b report.Benchmark, series []report.BenchConfiguration) report.Ben
 		}
 	}
 	if len(sizes) < minSizes {
-		return report.BenchEstimate{Unavailable: "it needs three different sizes whose copies fit in memory"}
+		return benchreport.Estimate{Unavailable: "it needs three different sizes whose copies fit in memory"}
 	}
 	fixed, slope := benchstats.FitLine(points)
 	if !slope.Bounded || slope.Low <= 0 {
-		return report.BenchEstimate{Unavailable: "the samples do not show how the time grows. Use larger --sizes or a higher --count"}
+		return benchreport.Estimate{Unavailable: "the samples do not show how the time grows. Use larger --sizes or a higher --count"}
 	}
-	e := report.BenchEstimate{
+	e := benchreport.Estimate{
 		Fixed:      time.Duration(fixed),
 		PerGiB:     time.Duration(slope.Center),
-		Interval:   report.Range[time.Duration]{Low: time.Duration(slope.Low), High: time.Duration(slope.High)},
+		Interval:   benchreport.Range[time.Duration]{Low: time.Duration(slope.Low), High: time.Duration(slope.High)},
 		ValidBytes: valid,
 	}
 	if b.Limits.RTO > 0 {
@@ -68,8 +68,8 @@ func estimate(b report.Benchmark, series []report.BenchConfiguration) report.Ben
 		}
 		e.LargestBytes = new(largest(slope.Center))
 		// Below the measured sizes, the error of the fixed time dominates, which the slope's interval does not cover.
-		if slices.ContainsFunc(series, func(c report.BenchConfiguration) bool { return c.SizeBytes <= *e.LargestBytes }) {
-			e.LargestInterval = &report.Range[int64]{Low: largest(slope.High), High: largest(slope.Low)}
+		if slices.ContainsFunc(series, func(c benchreport.Configuration) bool { return c.SizeBytes <= *e.LargestBytes }) {
+			e.LargestInterval = &benchreport.Range[int64]{Low: largest(slope.High), High: largest(slope.Low)}
 		}
 	}
 	return e
@@ -77,8 +77,8 @@ func estimate(b report.Benchmark, series []report.BenchConfiguration) report.Ben
 
 // linearLimit returns the size up to which the time is expected to grow linearly. Beyond it, the backup, its checked copy, and each
 // member's database and index no longer fit in memory. If the members' memory is unknown, it returns the largest measured size.
-func linearLimit(machine report.BenchMachine, series []report.BenchConfiguration) int64 {
-	largest := slices.MaxFunc(series, func(x, y report.BenchConfiguration) int { return int(x.SizeBytes - y.SizeBytes) })
+func linearLimit(machine benchreport.Machine, series []benchreport.Configuration) int64 {
+	largest := slices.MaxFunc(series, func(x, y benchreport.Configuration) int { return int(x.SizeBytes - y.SizeBytes) })
 	if machine.AvailableBytes == 0 {
 		return largest.SizeBytes
 	}

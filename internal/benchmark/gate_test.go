@@ -9,6 +9,7 @@ import (
 	"golang.org/x/perf/benchproc"
 
 	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/report/benchreport"
 )
 
 // The projections are those of `benchstat -col /etcd`.
@@ -46,7 +47,7 @@ func TestMinCountIsTheFirstThatCanDecide(t *testing.T) {
 		}
 		for count, result := range map[int]report.Result{want - 1: report.NoVerdict, want: report.Failed} {
 			p.Count = count
-			b := replay(t, p, func(c report.BenchConfiguration) report.RTO {
+			b := replay(t, p, func(c benchreport.Configuration) report.RTO {
 				return timed(float64(100*c.Build), 1+0.01*float64(len(c.Samples)))
 			})
 			if b.Result() != result {
@@ -57,9 +58,9 @@ func TestMinCountIsTheFirstThatCanDecide(t *testing.T) {
 }
 
 // atTheLimit returns a benchmark whose second build is exactly as slow as the limit allows.
-func atTheLimit(t *testing.T, p Plan, seconds float64) report.Benchmark {
+func atTheLimit(t *testing.T, p Plan, seconds float64) benchreport.Benchmark {
 	t.Helper()
-	return replay(t, p, func(c report.BenchConfiguration) report.RTO {
+	return replay(t, p, func(c benchreport.Configuration) report.RTO {
 		return timed(seconds*(1+0.001*float64(len(c.Samples)))*[]float64{1, 1.2001}[c.Build], 0)
 	})
 }

@@ -12,13 +12,13 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/internal/benchmark/benchstats"
 	"github.com/etcd-drill/etcd-drill/internal/etcd/exitcause"
-	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/report/benchreport"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 )
 
 // describeMachine describes this machine, for members that run in the named runtime.
-func describeMachine(ctx context.Context, runtimeName string) (report.BenchMachine, error) {
-	m := report.BenchMachine{OS: runtime.GOOS, Arch: runtime.GOARCH, CPUs: runtime.NumCPU(), Runtime: runtimeName}
+func describeMachine(ctx context.Context, runtimeName string) (benchreport.Machine, error) {
+	m := benchreport.Machine{OS: runtime.GOOS, Arch: runtime.GOARCH, CPUs: runtime.NumCPU(), Runtime: runtimeName}
 	processors, err := cpu.InfoWithContext(ctx)
 	if err != nil {
 		return m, fmt.Errorf("read CPU model: %w", err)

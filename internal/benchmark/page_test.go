@@ -7,14 +7,15 @@ import (
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/report/benchreport"
 )
 
 // rendered returns the colored text, the HTML report and the image of a benchmark.
-func rendered(t *testing.T, b report.Benchmark) string {
+func rendered(t *testing.T, b benchreport.Benchmark) string {
 	t.Helper()
 	var out strings.Builder
 	err := errors.Join(
-		report.WriteBenchmark(&out, b, report.Style{Color: true}), report.WriteBenchmarkHTML(&out, b), report.WriteBenchmarkSVG(&out, b))
+		b.Sheet().WriteText(&out, report.Style{Color: true}), benchreport.WriteHTML(&out, b), benchreport.WriteSVG(&out, b))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -22,7 +23,7 @@ func rendered(t *testing.T, b report.Benchmark) string {
 }
 
 func TestUnreliableTimesAreNotGreen(t *testing.T) {
-	for machine, wantGreen := range map[report.BenchMachine]bool{{Busy: 0.1}: true, {Busy: 0.6}: false, {Overloaded: "a load of 9"}: false} {
+	for machine, wantGreen := range map[benchreport.Machine]bool{{Busy: 0.1}: true, {Busy: 0.6}: false, {Overloaded: "a load of 9"}: false} {
 		b := growing(t, 8*time.Second, 20*time.Second, 16<<20)
 		b.Machine = machine
 		got := rendered(t, b)

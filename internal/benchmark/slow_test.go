@@ -9,14 +9,15 @@ import (
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/report/benchreport"
 )
 
 const slowWarning = "very slow"
 
-func summary(t *testing.T, b report.Benchmark) string {
+func summary(t *testing.T, b benchreport.Benchmark) string {
 	t.Helper()
 	var text strings.Builder
-	if err := report.WriteBenchmark(&text, b, report.Style{}); err != nil {
+	if err := b.Sheet().WriteText(&text, report.Style{}); err != nil {
 		t.Fatal(err)
 	}
 	return text.String()
@@ -32,7 +33,7 @@ func timed(restore, elect float64) report.RTO {
 }
 
 func TestOccasionalSlowRestoresGetAWarning(t *testing.T) {
-	b := replay(t, comparing(40, "base", "pr"), func(c report.BenchConfiguration) report.RTO {
+	b := replay(t, comparing(40, "base", "pr"), func(c benchreport.Configuration) report.RTO {
 		n := len(c.Samples)
 		restore := 2.4 + 0.013*float64(n*7%40) + 0.001*float64(c.Build)
 		if c.Build == 1 && n%5 == 0 {
@@ -70,9 +71,9 @@ func TestSlowRestoresAreToldFromNoise(t *testing.T) {
 	} {
 		warned := func(count int, factor time.Duration) (n int) {
 			p := comparing(count, "")
-			p.Limits = report.BenchLimits{}
+			p.Limits = benchreport.Limits{}
 			for range 100 {
-				b := replay(t, p, func(c report.BenchConfiguration) report.RTO {
+				b := replay(t, p, func(c benchreport.Configuration) report.RTO {
 					sample := draw()
 					if len(c.Samples)%5 == 0 {
 						sample.Total *= factor

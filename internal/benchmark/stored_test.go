@@ -8,6 +8,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/report/benchreport"
 )
 
 // Release 0.8.0 stored no inventory, so only the rest of a benchmark can show that something is missing.
@@ -16,11 +17,11 @@ func TestBenchmarkWithoutAnInventoryDoesNotPassWithoutAPart(t *testing.T) {
 	twoSizes := growing(t, 8*time.Second, time.Hour, 16<<20, 256<<20)
 	threeSizes := growing(t, 8*time.Second, time.Hour, 16<<20, 128<<20, 256<<20)
 	builds := replayRecorded(t, comparing(30, "slow", "base", "same"))
-	firstOnly := func(b *report.Benchmark) { b.Configurations = b.Configurations[:1] }
-	noLimits := func(b *report.Benchmark) { b.Limits = report.BenchLimits{} }
+	firstOnly := func(b *benchreport.Benchmark) { b.Configurations = b.Configurations[:1] }
+	noLimits := func(b *benchreport.Benchmark) { b.Limits = benchreport.Limits{} }
 	for name, c := range map[string]struct {
-		whole     report.Benchmark
-		remove    func(*report.Benchmark)
+		whole     benchreport.Benchmark
+		remove    func(*benchreport.Benchmark)
 		withJUnit bool
 	}{
 		"a slow configuration":  {whole: tooSlow, remove: firstOnly},
@@ -29,14 +30,14 @@ func TestBenchmarkWithoutAnInventoryDoesNotPassWithoutAPart(t *testing.T) {
 		"a limit that was met":  {whole: twoSizes, remove: noLimits, withJUnit: true},
 		"a size of an estimate": {whole: threeSizes, remove: firstOnly},
 		"the slowdown limit":    {whole: builds, remove: noLimits},
-		"a build": {whole: builds, remove: func(b *report.Benchmark) {
+		"a build": {whole: builds, remove: func(b *benchreport.Benchmark) {
 			b.Builds = b.Builds[:2]
 			b.Configurations = b.Configurations[:2]
 		}},
-		"a sample on each side of the median": {whole: twoSizes, remove: func(b *report.Benchmark) {
+		"a sample on each side of the median": {whole: twoSizes, remove: func(b *benchreport.Benchmark) {
 			b.Configurations[1].Samples = b.Configurations[1].Samples[1:6]
 		}},
-		"a round": {whole: twoSizes, remove: func(b *report.Benchmark) {
+		"a round": {whole: twoSizes, remove: func(b *benchreport.Benchmark) {
 			for i := range b.Configurations {
 				b.Configurations[i].Samples = b.Configurations[i].Samples[1:]
 			}
@@ -66,9 +67,9 @@ func TestBenchmarkWithoutAnInventoryDoesNotPassWithoutAPart(t *testing.T) {
 }
 
 // loadAsReleased stores a benchmark with the given result and without an inventory, and returns the result that Load computes.
-func loadAsReleased(t *testing.T, f artifacts.Folder, b report.Benchmark, stored report.Result) report.Result {
+func loadAsReleased(t *testing.T, f artifacts.Folder, b benchreport.Benchmark, stored report.Result) report.Result {
 	t.Helper()
-	type fields report.Benchmark // without MarshalJSON
+	type fields benchreport.Benchmark // without MarshalJSON
 	err := artifacts.WriteJSON(filepath.Join(string(f), "bench.json"), struct {
 		Result report.Result `json:"result"`
 		fields

@@ -107,7 +107,7 @@ func (r *ScenarioRecovery) waitLines() []string {
 	if r == nil || r.RTO.ClientsWaited <= 0 {
 		return nil
 	}
-	return []string{waitText + formatDuration(r.RTO.ClientsWaited)}
+	return []string{waitText + FormatDuration(r.RTO.ClientsWaited)}
 }
 
 // longestWaitLines returns the longest time for which the application waited for a recovery, if that is known.
@@ -125,7 +125,7 @@ func (r Report) longestWaitLines() []string {
 	if longest <= 0 {
 		return nil
 	}
-	return []string{text + formatDuration(longest)}
+	return []string{text + FormatDuration(longest)}
 }
 
 // result returns the result of the application's check. It returns Passed if a is nil, which means that there was no application.
@@ -146,7 +146,7 @@ func (a *Application) answer() answer {
 	switch out.Class {
 	case Passed:
 		out.Short = "YES"
-		out.Text = fmt.Sprintf("%s after etcd, and the check kept passing for %s", formatDuration(a.After), CompactDuration(a.Settle))
+		out.Text = fmt.Sprintf("%s after etcd, and the check kept passing for %s", FormatDuration(a.After), CompactDuration(a.Settle))
 	case Failed:
 		out.Short = "NO"
 		out.Text = "etcd's data is intact, but " + a.Failure

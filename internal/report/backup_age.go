@@ -97,9 +97,9 @@ func (r Report) lossSinceBackup() (short, text string) {
 	}
 	since, source := r.Backup.ageBasis()
 	if source == ageFromCanary || source == ageFromHeartbeat {
-		return formatAge(age), "since " + r.Backup.AgeEvidence() + " in the backup (" + formatTime(since) + ")"
+		return formatAge(age), "since " + r.Backup.AgeEvidence() + " in the backup (" + FormatTime(since) + ")"
 	}
-	text = "since the backup was saved at " + formatTime(since) + " (based on " + r.Backup.AgeEvidence()
+	text = "since the backup was saved at " + FormatTime(since) + " (based on " + r.Backup.AgeEvidence()
 	if source == ageFromModified {
 		text += ", which can change when the file is copied"
 	}

@@ -64,7 +64,7 @@ func (r Report) failuresText(periods []ledger.Failures) string {
 	if longest.AtLeast {
 		text += "at least "
 	}
-	text += formatDuration(longest.Length())
+	text += FormatDuration(longest.Length())
 	if r.Scenario != nil && len(r.Scenario.Steps) > 0 {
 		i := r.stepOf(longest.From)
 		text += fmt.Sprintf(" after step %d (%s)", i+1, r.Scenario.Steps[i].Text)

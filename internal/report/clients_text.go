@@ -199,7 +199,7 @@ func (c *Clients) electionFacts() []fact {
 	facts := []fact{{Label: "elections", Value: fmt.Sprint(len(c.Elected))}, sequence}
 	// An ordinary election is already in the gap.
 	if leaderless := c.longestWithoutLeader(); leaderless >= 3*time.Second {
-		facts = append(facts, fact{Label: "no leader seen", Value: formatDuration(leaderless)})
+		facts = append(facts, fact{Label: "no leader seen", Value: FormatDuration(leaderless)})
 	}
 	return facts
 }

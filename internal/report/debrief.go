@@ -42,12 +42,12 @@ func (r Report) milestoneLines() []string {
 	if r.Debrief == nil || r.Runbook == nil || !r.RTO.Complete {
 		return nil
 	}
-	milestones := []string{"first write after " + formatDuration(r.RTO.Total)}
+	milestones := []string{"first write after " + FormatDuration(r.RTO.Total)}
 	if after := r.Debrief.AllMembers; after > 0 {
-		milestones = append(milestones, "every member back after "+formatDuration(after))
+		milestones = append(milestones, "every member back after "+FormatDuration(after))
 	}
 	if after := r.Debrief.RunbookEnded; after > 0 {
-		milestones = append(milestones, "runbook ended after "+formatDuration(after))
+		milestones = append(milestones, "runbook ended after "+FormatDuration(after))
 	}
 	if len(milestones) == 1 { // the answer already says that much
 		return nil

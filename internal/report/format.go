@@ -14,8 +14,8 @@ func pluralize(n int64, noun string) string {
 	return fmt.Sprintf("%d %ss", n, noun)
 }
 
-// formatDuration formats a duration with about two significant digits: "3.1s", "28s", "1m52s".
-func formatDuration(d time.Duration) string {
+// FormatDuration formats a duration with about two significant digits: "3.1s", "28s", "1m52s".
+func FormatDuration(d time.Duration) string {
 	switch {
 	case d < 9950*time.Millisecond: // a longer duration would be rounded to "10.0s"
 		return fmt.Sprintf("%.1fs", d.Seconds())
@@ -38,7 +38,7 @@ func formatShortDuration(d time.Duration) string {
 	case d < time.Second:
 		return fmt.Sprintf("%.2fs", d.Seconds())
 	default:
-		return formatDuration(d)
+		return FormatDuration(d)
 	}
 }
 
@@ -65,17 +65,17 @@ func formatAge(age time.Duration) string {
 	return pluralize(int64(age/(24*time.Hour)), "day")
 }
 
-// formatTime formats a time in UTC. It returns "" for the zero time.
-func formatTime(at time.Time) string {
+// FormatTime formats a time in UTC. It returns "" for the zero time.
+func FormatTime(at time.Time) string {
 	if at.IsZero() {
 		return ""
 	}
 	return at.UTC().Format("2 January 2006 15:04:05 UTC")
 }
 
-// formatSize formats a number of bytes, rounded down to whole bytes, KiB or MiB. It uses a larger unit only if at least two digits
+// FormatSize formats a number of bytes, rounded down to whole bytes, KiB or MiB. It uses a larger unit only if at least two digits
 // remain.
-func formatSize(n int64) string {
+func FormatSize(n int64) string {
 	units := []string{"bytes", "KiB", "MiB"}
 	for n >= 10*1024 && len(units) > 1 {
 		n /= 1024

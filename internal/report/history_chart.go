@@ -74,7 +74,7 @@ func newHistoryCharts(rows []historyRow, scenarios []KindSummary) *historyCharts
 		{
 			title:  "Backup size",
 			value:  func(row historyRow) int64 { return row.Size },
-			format: formatSize,
+			format: FormatSize,
 			scale:  sizeScale,
 		},
 		{
@@ -93,7 +93,7 @@ func recoveryTime(subject string) measurement {
 	return measurement{
 		title:  "Recovery time: " + subject,
 		value:  func(row historyRow) int64 { return int64(row.Recovery) },
-		format: func(value int64) string { return formatDuration(time.Duration(value)) },
+		format: func(value int64) string { return FormatDuration(time.Duration(value)) },
 		scale:  durationScale,
 	}
 }

@@ -62,7 +62,7 @@ func (s KindSummary) line() string {
 		text = "Scenario " + s.Scenario + ": " + s.String()
 	}
 	if s.Median > 0 {
-		text += "; median recovery time " + formatDuration(s.Median)
+		text += "; median recovery time " + FormatDuration(s.Median)
 	}
 	return text
 }

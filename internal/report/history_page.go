@@ -23,12 +23,12 @@ var historyStyle string
 func WriteHistoryHTML(w io.Writer, h History) error {
 	functions := template.FuncMap{
 		"day":    formatDay,
-		"labels": labelFacts,
+		"labels": LabelFacts,
 		"line":   oneLine,
 		"minute": formatMinute,
 		"plural": func(n int, noun string) string { return pluralize(int64(n), noun) },
 		"prose":  prose,
-		"time":   formatDuration,
+		"time":   FormatDuration,
 	}
 	return writePage(w, historyTemplate, functions, newHistoryView(h))
 }
@@ -182,9 +182,9 @@ type runColumn struct {
 func (m month) Columns() []runColumn {
 	return slices.DeleteFunc([]runColumn{
 		{Name: "age", Cell: func(row historyRow) string { return formatOr(row.Age, formatAge, "") }},
-		{Name: "size", Cell: func(row historyRow) string { return formatOr(row.Size, formatSize, "") }},
+		{Name: "size", Cell: func(row historyRow) string { return formatOr(row.Size, FormatSize, "") }},
 		{Name: "keys", Cell: func(row historyRow) string { return formatOr(row.Keys, formatValue, "") }},
-		{Name: "recovery", Cell: func(row historyRow) string { return formatOr(row.Recovery, formatDuration, "") }},
+		{Name: "recovery", Cell: func(row historyRow) string { return formatOr(row.Recovery, FormatDuration, "") }},
 	}, func(c runColumn) bool {
 		return !slices.ContainsFunc(m.Rows, func(row historyRow) bool { return c.Cell(row) != "" })
 	})

@@ -80,7 +80,7 @@ func (v *historyView) addScenarios(h History, rows []historyRow) {
 	}
 	v.Overall = &overallResult{Result: h.batch.Result(), Text: h.batch.scenariosTotal(h.batch.planned)}
 	if len(h.batch.Drills) < h.batch.planned {
-		v.Overall.Result = worstResult(v.Overall.Result, NoVerdict)
+		v.Overall.Result = WorstResult(v.Overall.Result, NoVerdict)
 	}
 }
 
@@ -107,6 +107,6 @@ func latestResult(scenarios []scenarioRow, kinds []kindView) *overallResult {
 	for _, run := range latest {
 		tally.add(run.RunSummary)
 	}
-	result := worstResult(mapSlice(latest, func(run historyRow) Result { return run.Result })...)
+	result := WorstResult(mapSlice(latest, func(run historyRow) Result { return run.Result })...)
 	return &overallResult{Result: result, Text: "Latest run of each test: " + tally.String()}
 }

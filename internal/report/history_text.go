@@ -22,7 +22,7 @@ func WriteHistory(w io.Writer, h History) error {
 			details = append(details, name+": "+run.Details())
 		}
 	}
-	rows = withoutEmptyColumns(rows)
+	rows = WithoutEmptyColumns(rows)
 	lines := Aligned(rows)
 	if width := wrap.WidthOf(w); width > 0 && !fits(lines, width) {
 		lines = narrowHistory(rows, width)
@@ -31,7 +31,7 @@ func WriteHistory(w io.Writer, h History) error {
 		}
 	}
 	lines = append(lines, mapSlice(slices.Concat(h.kindsWithoutScenarios(), h.Scenarios), KindSummary.line)...)
-	total := fmt.Sprintf("%s in %s, %s", pluralize(int64(len(h.Runs)), "run"), h.Folder, formatSize(h.Size))
+	total := fmt.Sprintf("%s in %s, %s", pluralize(int64(len(h.Runs)), "run"), h.Folder, FormatSize(h.Size))
 	return WriteLines(w, append(lines, total))
 }
 
@@ -51,10 +51,10 @@ func (entry RunSummary) cells() []string {
 		formatMinute(entry.At),
 		oneLine(entry.Test),
 		formatOr(entry.Age, formatAge, "-"),
-		formatOr(entry.Size, formatSize, "-"),
+		formatOr(entry.Size, FormatSize, "-"),
 		formatOr(entry.Keys, formatValue, "-"),
 		entry.Label(),
-		formatOr(entry.Recovery, formatDuration, "-"),
+		formatOr(entry.Recovery, FormatDuration, "-"),
 	}
 }
 

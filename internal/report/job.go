@@ -107,7 +107,7 @@ func WriteJob(w io.Writer, r Report, s Style) error {
 func (r Report) jobLines() (lines []string) {
 	job := r.Job
 	if job.File != "" {
-		lines = append(lines, fmt.Sprintf("Saved %s (%s)", shell.Path(job.File), formatSize(r.Backup.SizeBytes)), r.verifiedLine())
+		lines = append(lines, fmt.Sprintf("Saved %s (%s)", shell.Path(job.File), FormatSize(r.Backup.SizeBytes)), r.verifiedLine())
 		lines = append(lines, r.uncomparedLines()...)
 	}
 	if job.UnverifiedFile != "" {

@@ -7,8 +7,8 @@ import (
 	"unicode"
 )
 
-// labelFacts returns the user's labels for display, sorted by key.
-func labelFacts(labels map[string]string) (facts []fact) {
+// LabelFacts returns the user's labels for display, sorted by key.
+func LabelFacts(labels map[string]string) (facts []fact) {
 	for _, key := range slices.Sorted(maps.Keys(labels)) {
 		facts = append(facts, fact{Label: key, Value: strings.Map(plainRune, labels[key])})
 	}
@@ -28,5 +28,5 @@ func plainRune(r rune) rune {
 
 // labelTexts returns the user's labels as KEY=VALUE, sorted by key.
 func labelTexts(labels map[string]string) []string {
-	return mapSlice(labelFacts(labels), func(f fact) string { return f.Label + "=" + f.Value })
+	return mapSlice(LabelFacts(labels), func(f fact) string { return f.Label + "=" + f.Value })
 }

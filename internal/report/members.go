@@ -41,7 +41,7 @@ func (r Report) memberTable() (rows [][]string) {
 	if len(rows) > 0 {
 		rows = append([][]string{{"member", "cluster ID", "member ID", "leader", "revision", "Raft index", "HashKV", "etcd", ""}}, rows...)
 	}
-	return withoutEmptyColumns(rows)
+	return WithoutEmptyColumns(rows)
 }
 
 // memberNotes describes anything unusual about a member, including the errors in its log that the first answer does not quote.

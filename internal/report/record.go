@@ -51,7 +51,7 @@ func (r Report) databaseDigest() string {
 func (p Page) record() []fact {
 	r := p.Report
 	facts := slices.Concat([]fact{
-		{Label: "date", Value: formatTime(p.startedAt())},
+		{Label: "date", Value: FormatTime(p.startedAt())},
 		{Label: "host", Value: r.Execution.Host},
 		{Label: "user", Value: r.Execution.User},
 		{Label: "etcd-drill version", Value: r.ToolVersion},

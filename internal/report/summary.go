@@ -89,7 +89,7 @@ func (l Leftovers) texts() []string {
 	}
 	if len(l.Kept) > 0 {
 		texts = append(texts, fmt.Sprintf("%s uses %s. To delete it, run `rm -r %s` while no test is running.",
-			l.Runs.Path, formatSize(l.Runs.SizeBytes), l.Runs.Path))
+			l.Runs.Path, FormatSize(l.Runs.SizeBytes), l.Runs.Path))
 	}
 	return texts
 }

@@ -76,8 +76,8 @@ func labeledRow(header, row []string, width int) []string {
 	return lines
 }
 
-// withoutEmptyColumns returns a header row and the rows below it, without the columns in which every cell is empty or "-".
-func withoutEmptyColumns(rows [][]string) [][]string {
+// WithoutEmptyColumns returns a header row and the rows below it, without the columns in which every cell is empty or "-".
+func WithoutEmptyColumns(rows [][]string) [][]string {
 	if len(rows) < 2 {
 		return rows
 	}

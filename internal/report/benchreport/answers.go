@@ -1,4 +1,4 @@
-package report
+package benchreport
 
 import (
 	"cmp"
@@ -7,16 +7,22 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/dustin/go-humanize/english"
+
+	"github.com/etcd-drill/etcd-drill/internal/report"
 )
+
+const questionMatches = "Matches the backup?"
 
 // busyLimit is the fraction of the CPUs that other processes may use before a benchmark's report warns about it.
 const busyLimit = 0.25
 
 // answers returns the answers to the questions that the benchmark was asked.
-func (b Benchmark) answers() []answer {
-	answers := []answer{b.verificationAnswer()}
-	if b.Failure != "" && b.verification() == Passed { // otherwise the first answer has the reason
-		answers = append(answers, answer{Question: "Did it finish?", Short: "no", Text: b.Failure, Class: NoVerdict})
+func (b Benchmark) answers() []report.Answer {
+	answers := []report.Answer{b.verificationAnswer()}
+	if b.Failure != "" && b.verification() == report.Passed { // otherwise the first answer has the reason
+		answers = append(answers, report.Answer{Question: "Did it finish?", Short: "no", Text: b.Failure, Class: report.NoVerdict})
 	}
 	if b.HasSamples() {
 		took := b.timeAnswer()
@@ -39,21 +45,21 @@ func (b Benchmark) answers() []answer {
 		answers = append(answers, largest)
 	}
 	for i, a := range answers {
-		if a.Class == Passed && a.Question != questionMatches && b.interference() != "" {
-			answers[i].Class = NoVerdict
+		if a.Class == report.Passed && a.Question != questionMatches && b.interference() != "" {
+			answers[i].Class = report.NoVerdict
 		}
 	}
 	return answers
 }
 
-func (b Benchmark) verificationAnswer() answer {
-	a := answer{Question: questionMatches, Class: b.verification()}
+func (b Benchmark) verificationAnswer() report.Answer {
+	a := report.Answer{Question: questionMatches, Class: b.verification()}
 	switch a.Class {
-	case Passed:
+	case report.Passed:
 		a.Short = "yes"
 		a.Text = "the restored members of each configuration were verified once"
 		return a
-	case Failed:
+	case report.Failed:
 		a.Short = "no"
 	default:
 		a.Short = "unknown"
@@ -62,9 +68,9 @@ func (b Benchmark) verificationAnswer() answer {
 	return a
 }
 
-func (b Benchmark) timeAnswer() answer {
+func (b Benchmark) timeAnswer() report.Answer {
 	slowest := b.slowest()
-	a := answer{Question: questionHowLong, Short: formatSeconds(slowest.Median), Text: "the median"}
+	a := report.Answer{Question: "How long?", Short: formatSeconds(slowest.Median), Text: "the median"}
 	if len(b.Configurations) > 1 {
 		a.Text += " of the slowest configuration (" + b.describe(slowest, allAxes) + ")"
 	}
@@ -72,48 +78,50 @@ func (b Benchmark) timeAnswer() answer {
 	if b.Limits.RTO == 0 {
 		return a
 	}
-	a.Class = worstResult(mapSlice(b.Configurations, b.rtoResult)...)
+	a.Class = report.WorstResult(mapSlice(b.Configurations, b.rtoResult)...)
 	a.More = append(a.More, b.rtoText(slowest))
-	missed := slices.DeleteFunc(b.measured(), func(c BenchConfiguration) bool { return b.rtoResult(c) != Failed })
+	missed := slices.DeleteFunc(b.measured(), func(c Configuration) bool { return b.rtoResult(c) != report.Failed })
 	if len(missed) > 0 && len(b.Configurations) > 1 {
 		a.More[1] += fmt.Sprintf(" in %d of %d configurations", len(missed), len(b.Configurations))
 	}
 	return a
 }
 
-func (b Benchmark) rtoText(c BenchConfiguration) string {
-	return "RTO " + CompactDuration(b.Limits.RTO) + " " + limitLabel(b.rtoResult(c))
+func (b Benchmark) rtoText(c Configuration) string {
+	return "RTO " + report.CompactDuration(b.Limits.RTO) + " " + limitLabel(b.rtoResult(c))
 }
 
-func limitLabel(r Result) string {
+func limitLabel(r report.Result) string {
 	switch r {
-	case Passed:
+	case report.Passed:
 		return "met"
-	case Failed:
+	case report.Failed:
 		return "MISSED"
 	}
 	return "undecided"
 }
 
 // slowdownAnswer describes the comparison that determines the result or, without a limit, the least favorable one.
-func (b Benchmark) slowdownAnswer() answer {
-	rank := func(c BenchComparison) int { return slices.Index([]Result{Passed, NoVerdict, Failed}, c.Result) }
-	directionRank := func(c BenchComparison) int {
+func (b Benchmark) slowdownAnswer() report.Answer {
+	rank := func(c Comparison) int {
+		return slices.Index([]report.Result{report.Passed, report.NoVerdict, report.Failed}, c.Result)
+	}
+	directionRank := func(c Comparison) int {
 		return slices.Index([]string{"faster", "unclear", "slower"}, c.direction())
 	}
-	worst := slices.MaxFunc(b.Comparisons, func(x, y BenchComparison) int {
+	worst := slices.MaxFunc(b.Comparisons, func(x, y Comparison) int {
 		return cmp.Or(cmp.Compare(rank(x), rank(y)), cmp.Compare(directionRank(x), directionRank(y)), cmp.Compare(x.Slowdown, y.Slowdown))
 	})
-	a := answer{Question: "Did it regress?", Class: worst.Result, Text: b.comparisonText(worst)}
+	a := report.Answer{Question: "Did it regress?", Class: worst.Result, Text: b.comparisonText(worst)}
 	limit := "the limit of " + formatPercent(b.Limits.Slowdown)
 	switch {
-	case worst.Result == Failed:
+	case worst.Result == report.Failed:
 		a.Short = "yes"
 		a.More = []string{"the slowdown significantly exceeds " + limit}
-	case worst.Result == Passed:
+	case worst.Result == report.Passed:
 		a.Short = "no"
 		a.More = []string{"every interval is within " + limit}
-	case worst.Result == NoVerdict:
+	case worst.Result == report.NoVerdict:
 		a.Short = "unknown"
 		a.More = []string{"the samples cannot decide " + limit}
 		if b.Failure == "" {
@@ -132,7 +140,7 @@ func (b Benchmark) slowdownAnswer() answer {
 	return a
 }
 
-func (b Benchmark) undecidedRemedy(c BenchComparison) string {
+func (b Benchmark) undecidedRemedy(c Comparison) string {
 	if b.Looks == 1 {
 		return "Omit --count to measure until the samples decide"
 	}
@@ -144,10 +152,10 @@ func (b Benchmark) undecidedRemedy(c BenchComparison) string {
 }
 
 // isSlower reports whether the candidate is significantly slower than the base, by any amount.
-func (c BenchComparison) isSlower() bool { return c.Interval != nil && c.Interval.Low > 0 }
+func (c Comparison) isSlower() bool { return c.Interval != nil && c.Interval.Low > 0 }
 
 // direction says how the candidate differs from the base, if the difference is significant.
-func (c BenchComparison) direction() string {
+func (c Comparison) direction() string {
 	switch {
 	case c.isSlower():
 		return "slower"
@@ -157,7 +165,7 @@ func (c BenchComparison) direction() string {
 	return "unclear"
 }
 
-func (b Benchmark) comparisonText(c BenchComparison) string {
+func (b Benchmark) comparisonText(c Comparison) string {
 	candidate := b.Configurations[c.Candidate]
 	text := fmt.Sprintf("%s against %s: %s (%s)", b.Builds[candidate.Build].Name, b.Builds[0].Name, formatChange(c.Slowdown), c.intervalText())
 	if len(b.Configurations) > len(b.Builds) {
@@ -166,30 +174,31 @@ func (b Benchmark) comparisonText(c BenchComparison) string {
 	return text
 }
 
-func (c BenchComparison) intervalText() string {
+func (c Comparison) intervalText() string {
 	if c.Interval == nil {
 		return "too few samples"
 	}
 	return formatChange(c.Interval.Low) + " to " + formatChange(c.Interval.High)
 }
 
-func (b Benchmark) phaseChange(c BenchComparison) string {
+func (b Benchmark) phaseChange(c Comparison) string {
 	before := b.Configurations[c.Base].phase(c.Phase)
 	after := b.Configurations[c.Candidate].phase(c.Phase)
-	return fmt.Sprintf("%s, from %s to %s", stepLabel(c.Phase), formatSeconds(before), formatSeconds(after))
+	return fmt.Sprintf("%s, from %s to %s", report.StepLabel(c.Phase), formatSeconds(before), formatSeconds(after))
 }
 
-func (b Benchmark) growthAnswer() answer {
-	a := answer{Question: "Time per GiB?", Short: "unknown"}
+func (b Benchmark) growthAnswer() report.Answer {
+	a := report.Answer{Question: "Time per GiB?", Short: "unknown"}
 	var steepest time.Duration
 	var lines []string
 	for _, e := range b.Estimates {
 		text := "no estimate: " + e.Unavailable
 		if e.Unavailable == "" {
 			steepest = max(steepest, e.PerGiB)
-			a.Short = "~" + formatDuration(steepest)
-			text = fmt.Sprintf("estimate: %s fixed + %s per GiB (%s to %s), up to %s", formatDuration(max(e.Fixed, 0)),
-				formatDuration(e.PerGiB), formatDuration(e.Interval.Low), formatDuration(e.Interval.High), formatRoughSize(e.ValidBytes))
+			a.Short = "~" + report.FormatDuration(steepest)
+			text = fmt.Sprintf("estimate: %s fixed + %s per GiB (%s to %s), up to %s", report.FormatDuration(max(e.Fixed, 0)),
+				report.FormatDuration(e.PerGiB), report.FormatDuration(e.Interval.Low), report.FormatDuration(e.Interval.High),
+				formatRoughSize(e.ValidBytes))
 		}
 		lines = append(lines, b.seriesPrefix(e)+text)
 	}
@@ -199,7 +208,7 @@ func (b Benchmark) growthAnswer() answer {
 }
 
 // largestAnswer returns the largest database that meets the RTO, if there is an estimate for it.
-func (b Benchmark) largestAnswer() (a answer, found bool) {
+func (b Benchmark) largestAnswer() (a report.Answer, found bool) {
 	var lines []string
 	smallest := int64(math.MaxInt64)
 	for _, e := range b.Estimates {
@@ -222,8 +231,8 @@ func (b Benchmark) largestAnswer() (a answer, found bool) {
 	return a, true
 }
 
-func (b Benchmark) largestText(e BenchEstimate) (short, text string) {
-	rto := CompactDuration(b.Limits.RTO)
+func (b Benchmark) largestText(e Estimate) (short, text string) {
+	rto := report.CompactDuration(b.Limits.RTO)
 	size := formatRoughSize(*e.LargestBytes)
 	switch {
 	case *e.LargestBytes == 0:
@@ -240,7 +249,7 @@ func (b Benchmark) largestText(e BenchEstimate) (short, text string) {
 }
 
 // seriesPrefix identifies an estimate if there are several.
-func (b Benchmark) seriesPrefix(e BenchEstimate) string {
+func (b Benchmark) seriesPrefix(e Estimate) string {
 	if len(b.Estimates) == 1 {
 		return ""
 	}
@@ -264,10 +273,10 @@ func (b Benchmark) warnings() []string {
 	if load := b.interference(); load != "" {
 		warnings = append(warnings, load+", so the times are unreliable. Repeat the benchmark on an idle machine")
 	}
-	if slices.ContainsFunc(b.measured(), func(c BenchConfiguration) bool { return c.Interval == nil }) {
+	if slices.ContainsFunc(b.measured(), func(c Configuration) bool { return c.Interval == nil }) {
 		warnings = append(warnings, "there are too few samples for a confidence interval. Use --count 6 or more")
 	}
-	spansRTO := func(c BenchConfiguration) bool {
+	spansRTO := func(c Configuration) bool {
 		return c.Interval != nil && c.Interval.Low <= b.Limits.RTO && b.Limits.RTO < c.Interval.High
 	}
 	if slices.ContainsFunc(b.Configurations, spansRTO) {
@@ -276,12 +285,12 @@ func (b Benchmark) warnings() []string {
 	return slices.Concat(warnings, b.slowRestoreWarnings(), b.Warnings)
 }
 
-func (c BenchConfiguration) longestPhase() string {
+func (c Configuration) longestPhase() string {
 	if len(c.Phases) == 0 {
 		return "-"
 	}
-	longest := slices.MaxFunc(c.Phases, func(x, y BenchPhase) int { return cmp.Compare(x.Median, y.Median) })
-	return fmt.Sprintf("%s, %.0f%%", stepLabel(longest.Name), 100*c.share(longest))
+	longest := slices.MaxFunc(c.Phases, func(x, y Phase) int { return cmp.Compare(x.Median, y.Median) })
+	return fmt.Sprintf("%s, %.0f%%", report.StepLabel(longest.Name), 100*c.share(longest))
 }
 
 // axes is a set of the settings in which configurations can differ.
@@ -297,24 +306,26 @@ const (
 )
 
 // setting describes a configuration's value on one axis. It returns "" if the axis does not apply.
-func (b Benchmark) setting(c BenchConfiguration, axis axes) string {
-	switch axis {
-	case backupAxis:
+func (b Benchmark) setting(c Configuration, axis axes) string {
+	switch {
+	case axis == backupAxis:
 		return c.Backup
-	case sizeAxis:
+	case axis == sizeAxis:
 		return c.Size
-	case valueAxis:
-		return formatOr(c.ValueBytes, func(n int) string { return formatValueSize(n) + " values" }, "")
-	case membersAxis:
-		return formatOr(int64(c.Members), func(n int64) string { return pluralize(n, "member") }, "")
+	case axis == valueAxis && c.ValueBytes != 0:
+		return formatValueSize(c.ValueBytes) + " values"
+	case axis == membersAxis && c.Members != 0:
+		return english.Plural(c.Members, "member", "members")
+	case axis == buildAxis:
+		return b.Builds[c.Build].Name
 	}
-	return b.Builds[c.Build].Name
+	return ""
 }
 
 // varying returns the axes on which the configurations differ.
 func (b Benchmark) varying() (set axes) {
 	for axis := backupAxis; axis <= buildAxis; axis <<= 1 {
-		differs := func(c BenchConfiguration) bool { return b.setting(c, axis) != b.setting(b.Configurations[0], axis) }
+		differs := func(c Configuration) bool { return b.setting(c, axis) != b.setting(b.Configurations[0], axis) }
 		if slices.ContainsFunc(b.Configurations, differs) {
 			set |= axis
 		}
@@ -323,11 +334,11 @@ func (b Benchmark) varying() (set axes) {
 }
 
 // describe returns the settings on the given axes that distinguish a configuration from the others, or else its number of members.
-func (b Benchmark) describe(c BenchConfiguration, set axes) string {
+func (b Benchmark) describe(c Configuration, set axes) string {
 	return cmp.Or(b.settings(c, set&b.varying()), b.setting(c, membersAxis))
 }
 
-func (b Benchmark) settings(c BenchConfiguration, set axes) string {
+func (b Benchmark) settings(c Configuration, set axes) string {
 	var texts []string
 	for axis := backupAxis; axis <= buildAxis; axis <<= 1 {
 		if text := b.setting(c, axis); set&axis != 0 && text != "" {
@@ -355,43 +366,4 @@ func (b Benchmark) title() string {
 		title += ", " + shared
 	}
 	return title
-}
-
-// formatSeconds formats a measured time with at least three significant digits, so that differences of a few percent are visible.
-func formatSeconds(d time.Duration) string {
-	if d < 10*time.Second {
-		return fmt.Sprintf("%.2fs", d.Seconds())
-	}
-	return fmt.Sprintf("%.1fs", d.Seconds())
-}
-
-func formatPercent(fraction float64) string { return fmt.Sprintf("%.6g%%", 100*fraction) }
-
-func formatChange(fraction float64) string { return fmt.Sprintf("%+.1f%%", 100*fraction) }
-
-// formatRoughSize formats an estimated size, rounded down.
-func formatRoughSize(bytes int64) string {
-	if bytes < 1<<30 {
-		return fmt.Sprintf("%dMiB", bytes>>20)
-	}
-	return fmt.Sprintf("%.1fGiB", math.Floor(10*float64(bytes)/(1<<30))/10)
-}
-
-// formatValueSize formats a size exactly, in the largest unit that divides it.
-func formatValueSize(bytes int) string {
-	switch {
-	case bytes%(1<<20) == 0:
-		return fmt.Sprintf("%dMiB", bytes>>20)
-	case bytes%(1<<10) == 0:
-		return fmt.Sprintf("%dKiB", bytes>>10)
-	}
-	return fmt.Sprintf("%dB", bytes)
-}
-
-// formatThousands formats a number that is not negative with commas between groups of digits.
-func formatThousands(n int64) string {
-	if n < 1000 {
-		return formatValue(n)
-	}
-	return fmt.Sprintf("%s,%03d", formatThousands(n/1000), n%1000)
 }

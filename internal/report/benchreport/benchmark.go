@@ -1,9 +1,11 @@
-package report
+package benchreport
 
 import (
+	"bytes"
 	"slices"
 	"time"
 
+	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
@@ -12,27 +14,27 @@ type Benchmark struct {
 	SchemaVersion int               `json:"schemaVersion"`
 	ToolVersion   string            `json:"toolVersion"`
 	RunID         string            `json:"runID"`
-	Execution     Execution         `json:"execution"`
+	Execution     report.Execution  `json:"execution"`
 	Labels        map[string]string `json:"labels,omitempty"`
 	Folder        string            `json:"folder"`
 	Elapsed       time.Duration     `json:"elapsedNanoseconds"`
-	Machine       BenchMachine      `json:"machine"`
+	Machine       Machine           `json:"machine"`
 	// Backups lists the user's backups as they were specified; empty if the backups were generated. Backup is the first of them, and the
 	// only one of these fields that release 0.8.0 has.
 	Backup  string   `json:"backup,omitempty"`
 	Backups []string `json:"backups,omitempty"`
 	// Builds lists the etcd builds. The others are compared with the first.
-	Builds []BenchBuild `json:"builds"`
-	Limits BenchLimits  `json:"limits"`
+	Builds []Build `json:"builds"`
+	Limits Limits  `json:"limits"`
 	// EtcdFlags has the values of --etcd-flag.
 	EtcdFlags []string `json:"etcdFlags,omitempty"`
 	// Looks is the number of times that the run planned to test whether the samples decide the slowdown limit.
-	Looks          int                  `json:"looks"`
-	Configurations []BenchConfiguration `json:"configurations"`
-	Comparisons    []BenchComparison    `json:"comparisons"`
-	Estimates      []BenchEstimate      `json:"estimates"`
+	Looks          int             `json:"looks"`
+	Configurations []Configuration `json:"configurations"`
+	Comparisons    []Comparison    `json:"comparisons"`
+	Estimates      []Estimate      `json:"estimates"`
 	// BackupComparisons compare each of the user's backups with the first. No limit applies to them.
-	BackupComparisons []BenchComparison `json:"backupComparisons,omitempty"`
+	BackupComparisons []Comparison `json:"backupComparisons,omitempty"`
 	// Failure is the reason why the run stopped early or is incomplete, if so. Evidence is the directory of a verification that did not pass.
 	Failure  string `json:"failure,omitempty"`
 	Evidence string `json:"evidence,omitempty"`
@@ -43,8 +45,8 @@ type Benchmark struct {
 	Inventory map[string]int `json:"inventory,omitempty"`
 }
 
-// BenchMachine describes the machine that ran a benchmark, and its load.
-type BenchMachine struct {
+// Machine describes the machine that ran a benchmark, and its load.
+type Machine struct {
 	OS          string `json:"os"`
 	Arch        string `json:"arch"`
 	CPU         string `json:"cpu"`
@@ -62,21 +64,21 @@ type BenchMachine struct {
 	Overloaded string `json:"overloaded,omitempty"`
 }
 
-// BenchBuild is an etcd build in a benchmark.
-type BenchBuild struct {
+// Build is an etcd build in a benchmark.
+type Build struct {
 	Name    string `json:"name"`              // empty for a single build without a name
 	Etcd    string `json:"etcd"`              // a version, an image or a path; empty for the default
 	Version string `json:"version,omitempty"` // as printed by etcd; empty if the build never ran
 }
 
-// BenchLimits are the thresholds of a benchmark. Zero means no limit.
-type BenchLimits struct {
+// Limits are the thresholds of a benchmark. Zero means no limit.
+type Limits struct {
 	RTO      time.Duration `json:"rtoNanoseconds,omitempty"`
 	Slowdown float64       `json:"slowdown,omitempty"` // 0.2 for 20%
 }
 
-// BenchConfiguration is one combination of a backup, a cluster size and a build.
-type BenchConfiguration struct {
+// Configuration is one combination of a backup, a cluster size and a build.
+type Configuration struct {
 	// Name is the name in the Go benchmark format, without "BenchmarkRestore/".
 	Name       string `json:"name"`
 	Backup     string `json:"backup,omitempty"`     // the unique name of the user's backup; empty in release 0.8.0
@@ -87,20 +89,20 @@ type BenchConfiguration struct {
 	SizeBytes  int64  `json:"sizeBytes"` // of the extracted database
 	Keys       int64  `json:"keys"`
 	// Reclaimable is nil for a generated backup, and in the benchmarks of release 0.8.0.
-	Reclaimable *BenchReclaimable `json:"reclaimable,omitempty"`
+	Reclaimable *Reclaimable `json:"reclaimable,omitempty"`
 	// Verification is the result of comparing the restored members with the backup; empty if it did not run.
-	Verification Result `json:"verification,omitempty"`
-	Samples      []RTO  `json:"samples"`
+	Verification report.Result `json:"verification,omitempty"`
+	Samples      []report.RTO  `json:"samples"`
 
 	// Median is the median recovery time, and Interval its 95% confidence interval; nil if there are too few samples.
 	Median   time.Duration         `json:"medianNanoseconds"`
 	Interval *Range[time.Duration] `json:"intervalNanoseconds,omitempty"`
 	// Phases holds the median of each phase up to the first write.
-	Phases []BenchPhase `json:"phases"`
+	Phases []Phase `json:"phases"`
 }
 
-// BenchReclaimable is the space in a backup that a defragmentation and a compaction would reclaim.
-type BenchReclaimable struct {
+// Reclaimable is the space in a backup that a defragmentation and a compaction would reclaim.
+type Reclaimable struct {
 	FreeBytes        int64 `json:"freeBytes"`
 	OldRevisionBytes int64 `json:"oldRevisionBytes"`
 }
@@ -111,14 +113,14 @@ type Range[T any] struct {
 	High T `json:"high"`
 }
 
-// BenchPhase is the median duration of a phase.
-type BenchPhase struct {
+// Phase is the median duration of a phase.
+type Phase struct {
 	Name   string        `json:"name"`
 	Median time.Duration `json:"medianNanoseconds"`
 }
 
-// BenchComparison compares a configuration with the one that differs only in using the first build, or the first backup.
-type BenchComparison struct {
+// Comparison compares a configuration with the one that differs only in using the first build, or the first backup.
+type Comparison struct {
 	// Base and Candidate are indexes in Benchmark.Configurations.
 	Base      int `json:"base"`
 	Candidate int `json:"candidate"`
@@ -129,13 +131,13 @@ type BenchComparison struct {
 	// Phase is the phase that grew the most.
 	Phase string `json:"phase"`
 	// Result is empty if there is no slowdown limit.
-	Result Result `json:"result,omitempty"`
+	Result report.Result `json:"result,omitempty"`
 	// OutOfTime is set if the comparison is undecided, and its restores have reached the time limit for further samples.
 	OutOfTime bool `json:"outOfTime,omitempty"`
 }
 
-// BenchEstimate is a straight line through the samples of the configurations that differ only in size.
-type BenchEstimate struct {
+// Estimate is a straight line through the samples of the configurations that differ only in size.
+type Estimate struct {
 	// Configuration is the index of the first of these configurations.
 	Configuration int `json:"configuration"`
 	// Unavailable is the reason why there is no estimate. The fields below are then zero.
@@ -154,72 +156,74 @@ type BenchEstimate struct {
 // MarshalJSON implements json.Marshaler. Arrays are empty instead of null, and the result is added.
 func (b Benchmark) MarshalJSON() ([]byte, error) {
 	type fields Benchmark
-	b.Configurations = slices.Clone(nonNil(b.Configurations))
+	b.Configurations = append([]Configuration{}, b.Configurations...)
 	for i := range b.Configurations {
 		c := &b.Configurations[i]
-		c.Samples = nonNil(c.Samples)
-		c.Phases = nonNil(c.Phases)
+		c.Samples = append([]report.RTO{}, c.Samples...)
+		c.Phases = append([]Phase{}, c.Phases...)
 	}
-	b.Comparisons = nonNil(b.Comparisons)
-	b.Estimates = nonNil(b.Estimates)
-	return marshal(struct {
-		Result Result `json:"result"`
+	b.Comparisons = append([]Comparison{}, b.Comparisons...)
+	b.Estimates = append([]Estimate{}, b.Estimates...)
+	var text bytes.Buffer
+	err := report.WriteJSON(&text, struct { // unlike json.Marshal, it leaves the escaping of HTML to the outer encoder
+		Result report.Result `json:"result"`
 		fields
 	}{b.Result(), fields(b)})
+	return text.Bytes(), err
 }
 
 // Result combines the verification with the limits. A run that stopped early has no verdict, unless its verification failed.
-func (b Benchmark) Result() Result {
-	results := []Result{b.verification()}
+func (b Benchmark) Result() report.Result {
+	results := []report.Result{b.verification()}
 	for _, c := range b.Configurations {
 		results = append(results, b.rtoResult(c))
 	}
 	if b.Limits.Slowdown > 0 {
 		results = append(results, b.slowdownResult())
 	}
-	return worstResult(results...)
+	return report.WorstResult(results...)
 }
 
-// Outcome returns the outcome of comparing the restored members with the backups.
-func (b Benchmark) Outcome() verify.Outcome {
+// outcome returns the outcome of comparing the restored members with the backups.
+func (b Benchmark) outcome() verify.Outcome {
 	switch b.verification() {
-	case Passed:
+	case report.Passed:
 		return verify.Intact
-	case Failed:
+	case report.Failed:
 		return verify.Damaged
 	}
 	return verify.Inconclusive
 }
 
-func (b Benchmark) verification() Result {
-	return worstResult(mapSlice(b.Configurations, func(c BenchConfiguration) Result { return orNoVerdict(c.Verification) })...)
+func (b Benchmark) verification() report.Result {
+	return report.WorstResult(mapSlice(b.Configurations, func(c Configuration) report.Result { return orNoVerdict(c.Verification) })...)
 }
 
-func (b Benchmark) slowdownResult() Result {
-	return worstResult(mapSlice(b.Comparisons, func(c BenchComparison) Result { return orNoVerdict(c.Result) })...)
+func (b Benchmark) slowdownResult() report.Result {
+	return report.WorstResult(mapSlice(b.Comparisons, func(c Comparison) report.Result { return orNoVerdict(c.Result) })...)
 }
 
 // rtoResult reports whether a configuration was measured completely and, if there is an RTO, whether its median meets it.
-func (b Benchmark) rtoResult(c BenchConfiguration) Result {
+func (b Benchmark) rtoResult(c Configuration) report.Result {
 	switch {
 	case b.Failure != "" || len(c.Samples) == 0:
-		return NoVerdict
+		return report.NoVerdict
 	case b.Limits.RTO > 0 && c.Median > b.Limits.RTO:
-		return Failed
+		return report.Failed
 	}
-	return Passed
+	return report.Passed
 }
 
-func orNoVerdict(r Result) Result {
-	if r != Passed && r != Failed {
-		return NoVerdict
+func orNoVerdict(r report.Result) report.Result {
+	if r != report.Passed && r != report.Failed {
+		return report.NoVerdict
 	}
 	return r
 }
 
 // measured returns the configurations that have samples.
-func (b Benchmark) measured() []BenchConfiguration {
-	return slices.DeleteFunc(slices.Clone(b.Configurations), func(c BenchConfiguration) bool { return len(c.Samples) == 0 })
+func (b Benchmark) measured() []Configuration {
+	return slices.DeleteFunc(slices.Clone(b.Configurations), func(c Configuration) bool { return len(c.Samples) == 0 })
 }
 
 // FinishedAt returns the time at which the benchmark ended.
@@ -228,43 +232,21 @@ func (b Benchmark) FinishedAt() time.Time { return b.Execution.StartedAt.Add(b.E
 // HasSamples reports whether any restore was timed.
 func (b Benchmark) HasSamples() bool { return len(b.measured()) > 0 }
 
-func (b Benchmark) heading() string {
-	if b.color() != b.Result() {
-		return b.Result().label() + " with unreliable times"
-	}
-	return b.Result().label()
-}
-
-// color returns the result in whose color the benchmark's result is shown. Green is reserved for an idle machine.
-func (b Benchmark) color() Result {
-	if b.Result() == Passed && b.interference() != "" {
-		return NoVerdict
-	}
-	return b.Result()
-}
-
-func (b Benchmark) highestValue(target string) (value int64, known bool) {
-	if target != TargetRTO || !b.HasSamples() {
-		return 0, false
-	}
-	return int64(b.slowest().Median), true
-}
-
 // slowest returns the configuration with the highest median. There must be samples.
-func (b Benchmark) slowest() BenchConfiguration {
-	return slices.MaxFunc(b.measured(), func(x, y BenchConfiguration) int { return int(x.Median - y.Median) })
+func (b Benchmark) slowest() Configuration {
+	return slices.MaxFunc(b.measured(), func(x, y Configuration) int { return int(x.Median - y.Median) })
 }
 
 // phase returns the median duration of the named phase.
-func (c BenchConfiguration) phase(name string) time.Duration {
-	if i := slices.IndexFunc(c.Phases, func(p BenchPhase) bool { return p.Name == name }); i >= 0 {
+func (c Configuration) phase(name string) time.Duration {
+	if i := slices.IndexFunc(c.Phases, func(p Phase) bool { return p.Name == name }); i >= 0 {
 		return c.Phases[i].Median
 	}
 	return 0
 }
 
 // share returns a phase's fraction of the sum of the phases' medians.
-func (c BenchConfiguration) share(phase BenchPhase) float64 {
+func (c Configuration) share(phase Phase) float64 {
 	var sum time.Duration
 	for _, p := range c.Phases {
 		sum += p.Median
@@ -273,15 +255,7 @@ func (c BenchConfiguration) share(phase BenchPhase) float64 {
 }
 
 // spread returns the shortest and the longest sample. There must be samples.
-func (c BenchConfiguration) spread() Range[time.Duration] {
-	totals := mapSlice(c.Samples, func(r RTO) time.Duration { return r.Total })
+func (c Configuration) spread() Range[time.Duration] {
+	totals := mapSlice(c.Samples, func(r report.RTO) time.Duration { return r.Total })
 	return Range[time.Duration]{Low: slices.Min(totals), High: slices.Max(totals)}
-}
-
-// WhyNotPassed returns a one-line explanation for a drill that did not pass.
-func WhyNotPassed(r Report) string {
-	if r.Result() == Failed && len(r.Verdict.Findings) > 0 {
-		return oneLine(findingLabel(r.Verdict.Findings[0]) + ": " + r.Verdict.Findings[0].Text)
-	}
-	return r.reason()
 }

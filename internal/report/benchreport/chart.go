@@ -1,4 +1,4 @@
-package report
+package benchreport
 
 import (
 	"cmp"
@@ -6,10 +6,17 @@ import (
 	"math"
 	"slices"
 	"time"
+
+	"github.com/etcd-drill/etcd-drill/internal/report"
 )
 
-// benchColors is the number of series colors in bench_charts.css. Further series repeat them with dashed lines.
-const benchColors = 6
+// colors is the number of series colors in charts.css. Further series repeat them with dashed lines.
+const colors = 6
+
+// percent is a share of a chart's width or height, from 0 to 100. It is formatted as an SVG length.
+type percent float64
+
+func (p percent) String() string { return fmt.Sprintf("%.3f%%", float64(p)) }
 
 // linearScale maps the values from zero to end onto a chart's width or height.
 type linearScale struct {
@@ -78,7 +85,7 @@ type whisker struct {
 	Interval *Range[percent]
 }
 
-func newWhisker(c BenchConfiguration, position func(float64) percent) whisker {
+func newWhisker(c Configuration, position func(float64) percent) whisker {
 	convert := func(r Range[time.Duration]) Range[percent] {
 		return Range[percent]{Low: position(r.Low.Seconds()), High: position(r.High.Seconds())}
 	}
@@ -95,13 +102,13 @@ func (b Benchmark) timeCharts() (charts []timeChart) {
 		return nil
 	}
 	if b.varying()&sizeAxis != 0 {
-		chart := b.newTimeChart(sizeAxis, func(c BenchConfiguration) float64 { return float64(c.SizeBytes) / (1 << 20) })
+		chart := b.newTimeChart(sizeAxis, func(c Configuration) float64 { return float64(c.SizeBytes) / (1 << 20) })
 		chart.Title = "Recovery time by backup size"
 		chart.XTitle = "backup size (MiB)"
 		charts = append(charts, chart)
 	}
 	if b.varying()&valueAxis != 0 {
-		chart := b.newTimeChart(valueAxis, func(c BenchConfiguration) float64 { return float64(c.Keys) / 1000 })
+		chart := b.newTimeChart(valueAxis, func(c Configuration) float64 { return float64(c.Keys) / 1000 })
 		chart.Title = "Recovery time by number of keys"
 		chart.XTitle = "keys (thousands)"
 		charts = append(charts, chart)
@@ -110,7 +117,7 @@ func (b Benchmark) timeCharts() (charts []timeChart) {
 }
 
 // newTimeChart returns a chart whose series connect the configurations that differ only on the given axis.
-func (b Benchmark) newTimeChart(axis axes, x func(BenchConfiguration) float64) timeChart {
+func (b Benchmark) newTimeChart(axis axes, x func(Configuration) float64) timeChart {
 	configurations := b.measured()
 	xScale := newLinearScale(slices.Max(mapSlice(configurations, x)))
 	yScale := b.timeScale()
@@ -143,8 +150,8 @@ func (b Benchmark) newTimeChart(axis axes, x func(BenchConfiguration) float64) t
 }
 
 func seriesClass(i int) string {
-	class := fmt.Sprintf("c%d", i%benchColors)
-	if i/benchColors%2 == 1 {
+	class := fmt.Sprintf("c%d", i%colors)
+	if i/colors%2 == 1 {
 		class += " dashed"
 	}
 	return class
@@ -152,7 +159,7 @@ func seriesClass(i int) string {
 
 // timeScale returns a scale in seconds for all samples. It includes the RTO unless that would squeeze them. There must be samples.
 func (b Benchmark) timeScale() linearScale {
-	longest := slices.Max(mapSlice(b.measured(), func(c BenchConfiguration) time.Duration { return c.spread().High }))
+	longest := slices.Max(mapSlice(b.measured(), func(c Configuration) time.Duration { return c.spread().High }))
 	if b.Limits.RTO < longest*3/2 {
 		longest = max(longest, b.Limits.RTO)
 	}
@@ -163,7 +170,7 @@ func (b Benchmark) rtoMark(s linearScale, position func(float64) percent) *scale
 	if b.Limits.RTO == 0 || b.Limits.RTO.Seconds() > s.end {
 		return nil
 	}
-	return &scaleTick{At: position(b.Limits.RTO.Seconds()), Label: "RTO " + CompactDuration(b.Limits.RTO)}
+	return &scaleTick{At: position(b.Limits.RTO.Seconds()), Label: "RTO " + report.CompactDuration(b.Limits.RTO)}
 }
 
 // phaseChart shows each configuration's median as a bar, divided in proportion to the medians of its phases.
@@ -210,7 +217,7 @@ func (b Benchmark) phaseChart() *phaseChart {
 	chart := &phaseChart{Ticks: s.ticks(s.across), RTO: b.rtoMark(s, s.across)}
 	names := b.phaseNames()
 	for i, name := range names {
-		chart.Phases = append(chart.Phases, phaseSegment{Name: stepLabel(name), Class: fmt.Sprintf("p%d", i)})
+		chart.Phases = append(chart.Phases, phaseSegment{Name: report.StepLabel(name), Class: fmt.Sprintf("p%d", i)})
 	}
 	for _, c := range b.measured() {
 		bar := phaseBar{Name: b.rowName(c), Median: formatSeconds(c.Median), Whisker: newWhisker(c, s.across)}

@@ -1,10 +1,12 @@
-package report
+package benchreport
 
 import (
 	"cmp"
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/etcd-drill/etcd-drill/internal/report"
 )
 
 // A restore is very slow if it exceeds the median by both slowFactor and slowMargin. The margin is for small backups, whose time can
@@ -18,7 +20,7 @@ const (
 func (b Benchmark) slowRestoreWarnings() (warnings []string) {
 	for _, c := range b.measured() {
 		limit := max(slowFactor*c.Median, c.Median+slowMargin)
-		slow := slices.DeleteFunc(slices.Clone(c.Samples), func(sample RTO) bool { return sample.Total <= limit })
+		slow := slices.DeleteFunc(slices.Clone(c.Samples), func(sample report.RTO) bool { return sample.Total <= limit })
 		if len(slow) == 0 {
 			continue
 		}
@@ -30,11 +32,11 @@ func (b Benchmark) slowRestoreWarnings() (warnings []string) {
 		if len(slow) == 1 {
 			verb = "was"
 		}
-		slowest := slices.MaxFunc(slow, func(x, y RTO) int { return cmp.Compare(x.Total, y.Total) })
+		slowest := slices.MaxFunc(slow, func(x, y report.RTO) int { return cmp.Compare(x.Total, y.Total) })
 		text += fmt.Sprintf(" %s very slow, which the median of %s does not show. The slowest took %s",
 			verb, formatSeconds(c.Median), formatSeconds(slowest.Total))
 		if phase := c.delayedPhase(slowest); phase != "" {
-			text += fmt.Sprintf(", with most of the delay in the phase %q", stepLabel(phase))
+			text += fmt.Sprintf(", with most of the delay in the phase %q", report.StepLabel(phase))
 		}
 		warnings = append(warnings, text)
 	}
@@ -42,9 +44,9 @@ func (b Benchmark) slowRestoreWarnings() (warnings []string) {
 }
 
 // delayedPhase returns the phase that accounts for most of the time by which a sample exceeds the median, or "" if there is none.
-func (c BenchConfiguration) delayedPhase(sample RTO) string {
+func (c Configuration) delayedPhase(sample report.RTO) string {
 	for _, part := range sample.Parts {
-		if part.Name != PartAgree && part.Duration-c.phase(part.Name) > (sample.Total-c.Median)/2 {
+		if part.Name != report.PartAgree && part.Duration-c.phase(part.Name) > (sample.Total-c.Median)/2 {
 			return part.Name
 		}
 	}
@@ -60,8 +62,8 @@ const (
 // containerStartNote returns a note if starting containers is a large part of any configuration's time, and otherwise nothing.
 func (b Benchmark) containerStartNote() []string {
 	containers, found := map[string]string{"docker": "containers", "kube": "pods"}[b.Machine.Runtime]
-	startShare := func(c BenchConfiguration) float64 { return c.share(BenchPhase{Median: c.phase(PartStart)}) }
-	c := slices.MaxFunc(b.measured(), func(x, y BenchConfiguration) int { return cmp.Compare(startShare(x), startShare(y)) })
+	startShare := func(c Configuration) float64 { return c.share(Phase{Median: c.phase(report.PartStart)}) }
+	c := slices.MaxFunc(b.measured(), func(x, y Configuration) int { return cmp.Compare(startShare(x), startShare(y)) })
 	if !found || startShare(c) < notableShare {
 		return nil
 	}
@@ -73,13 +75,13 @@ func (b Benchmark) containerStartNote() []string {
 }
 
 // backupsAnswer compares each of the user's backups with the first.
-func (b Benchmark) backupsAnswer() answer {
-	directions := slices.Compact(mapSlice(b.BackupComparisons, BenchComparison.direction))
-	a := answer{Question: "Other backups?", Short: directions[0]}
+func (b Benchmark) backupsAnswer() report.Answer {
+	directions := slices.Compact(mapSlice(b.BackupComparisons, Comparison.direction))
+	a := report.Answer{Question: "Other backups?", Short: directions[0]}
 	if len(directions) > 1 {
 		a.Short = "mixed"
 	}
-	lines := mapSlice(b.BackupComparisons, func(c BenchComparison) string {
+	lines := mapSlice(b.BackupComparisons, func(c Comparison) string {
 		base := b.Configurations[c.Base]
 		candidate := b.Configurations[c.Candidate]
 		text := fmt.Sprintf("%s against %s: %s (%s)", candidate.Backup, base.Backup, formatChange(c.Slowdown), c.intervalText())
@@ -97,9 +99,9 @@ func (b Benchmark) backupsAnswer() answer {
 }
 
 // reclaimableAnswer returns the share of each of the user's backups that is free pages or old revisions, if it was measured.
-func (b Benchmark) reclaimableAnswer() (a answer, found bool) {
-	backups := slices.DeleteFunc(b.measured(), func(c BenchConfiguration) bool { return c.Reclaimable == nil })
-	backups = slices.CompactFunc(backups, func(x, y BenchConfiguration) bool { return x.Backup == y.Backup })
+func (b Benchmark) reclaimableAnswer() (a report.Answer, found bool) {
+	backups := slices.DeleteFunc(b.measured(), func(c Configuration) bool { return c.Reclaimable == nil })
+	backups = slices.CompactFunc(backups, func(x, y Configuration) bool { return x.Backup == y.Backup })
 	if len(backups) == 0 {
 		return a, false
 	}
@@ -113,11 +115,11 @@ func (b Benchmark) reclaimableAnswer() (a answer, found bool) {
 		lines = append(lines, described...)
 		most = max(most, c.percentOfSize(c.Reclaimable.total()))
 	}
-	return answer{Question: "Reclaimable space?", Short: fmt.Sprintf("%d%%", most), Text: lines[0], More: lines[1:]}, true
+	return report.Answer{Question: "Reclaimable space?", Short: fmt.Sprintf("%d%%", most), Text: lines[0], More: lines[1:]}, true
 }
 
 // reclaimableLines describes a configuration's reclaimable space and, if it is worth it, how to reclaim it.
-func (c BenchConfiguration) reclaimableLines() []string {
+func (c Configuration) reclaimableLines() []string {
 	r := c.Reclaimable
 	lines := []string{fmt.Sprintf("%d%% free pages and %d%% old revisions", c.percentOfSize(r.FreeBytes), c.percentOfSize(r.OldRevisionBytes))}
 	if r.total() < notableBytes || float64(r.total()) < notableShare*float64(c.SizeBytes) {
@@ -129,15 +131,15 @@ func (c BenchConfiguration) reclaimableLines() []string {
 		commands = "`etcdctl defrag`"
 		remaining = c.SizeBytes - r.FreeBytes
 	}
+	reading := c.phase(report.PartFetch) + c.phase(report.PartCheck) + c.phase(report.PartRestore)
 	return append(lines,
-		fmt.Sprintf("for a faster restore, run %s before the backup, which would shrink it to about %s", commands, formatSize(remaining)),
-		fmt.Sprintf("checking and restoring the file now takes %s of %s",
-			formatSeconds(min(c.phase(PartFetch)+c.phase(PartCheck)+c.phase(PartRestore), c.Median)), formatSeconds(c.Median)))
+		fmt.Sprintf("for a faster restore, run %s before the backup, which would shrink it to about %s", commands, report.FormatSize(remaining)),
+		fmt.Sprintf("checking and restoring the file now takes %s of %s", formatSeconds(min(reading, c.Median)), formatSeconds(c.Median)))
 }
 
-func (r BenchReclaimable) total() int64 { return r.FreeBytes + r.OldRevisionBytes }
+func (r Reclaimable) total() int64 { return r.FreeBytes + r.OldRevisionBytes }
 
 // percentOfSize returns a part of the configuration's backup as a percentage, rounded down.
-func (c BenchConfiguration) percentOfSize(bytes int64) int64 {
+func (c Configuration) percentOfSize(bytes int64) int64 {
 	return 100 * bytes / max(c.SizeBytes, 1)
 }
