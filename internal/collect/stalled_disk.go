@@ -4,11 +4,11 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/prometheus/procfs"
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
@@ -67,43 +67,39 @@ func CheckBacklog(ctx context.Context, members ...*harness.Member) error {
 
 // blockedThread identifies one wait of one thread.
 type blockedThread struct {
-	dir      string // in /proc
-	switches string // the thread's number of voluntary context switches, which increases with its next wait
+	id       int
+	switches uint64 // the thread's number of voluntary context switches, which increases with its next wait
 }
 
 // blockedThreads returns the threads that are waiting for a file system, with the names of their members.
 func blockedThreads(members []*harness.Member) map[blockedThread]string {
 	blocked := map[blockedThread]string{}
-	processes, _ := filepath.Glob("/proc/[0-9]*") // the pattern is valid
+	processes, _ := procfs.AllProcs() // fails without /proc
 	for _, process := range processes {
-		args := strings.Split(readProc(process, "cmdline"), "\x00")
+		args, _ := process.CmdLine() // fails if the process has exited or is hidden
 		i := slices.IndexFunc(members, func(m *harness.Member) bool {
 			return slices.Contains(args, "--initial-advertise-peer-urls="+m.Seat().PeerURL)
 		})
 		if i < 0 {
 			continue
 		}
-		threads, _ := filepath.Glob(filepath.Join(process, "task", "*"))
+		threads, _ := procfs.AllThreads(process.PID) // as above
 		for _, thread := range threads {
-			status := readProc(thread, "status")
-			// A thread waits for a block device uninterruptibly, and for a FUSE server in request_wait_answer (fs/fuse/dev.c).
-			if strings.HasPrefix(statusField(status, "State"), "D") || strings.HasPrefix(readProc(thread, "wchan"), "request_wait_answer") {
-				blocked[blockedThread{dir: thread, switches: statusField(status, "voluntary_ctxt_switches")}] = members[i].Name()
+			if !waitsForFileSystem(thread) {
+				continue
+			}
+			if status, err := thread.NewStatus(); err == nil {
+				blocked[blockedThread{id: thread.PID, switches: status.VoluntaryCtxtSwitches}] = members[i].Name()
 			}
 		}
 	}
 	return blocked
 }
 
-// readProc returns the content of a file in /proc, or "" if the process has exited or is hidden.
-func readProc(dir, name string) string {
-	text, _ := os.ReadFile(filepath.Join(dir, name))
-	return string(text)
-}
-
-// statusField returns one value from a status file in /proc.
-func statusField(status, name string) string {
-	_, rest, _ := strings.Cut(status, "\n"+name+":")
-	value, _, _ := strings.Cut(rest, "\n")
-	return strings.TrimSpace(value)
+// waitsForFileSystem reports whether a thread waits for a block device, which it does uninterruptibly, or for a FUSE server, which it does
+// in request_wait_answer (fs/fuse/dev.c).
+func waitsForFileSystem(thread procfs.Proc) bool {
+	stat, _ := thread.Stat() // both fail if the thread has exited
+	function, _ := thread.Wchan()
+	return stat.State == "D" || strings.HasPrefix(function, "request_wait_answer")
 }
