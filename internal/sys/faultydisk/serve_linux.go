@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"strings"
 	"time"
 
 	"github.com/hanwen/go-fuse/v2/fs"
 	"github.com/hanwen/go-fuse/v2/fuse"
+	"github.com/moby/sys/mountinfo"
 	"golang.org/x/sys/unix"
 )
 
@@ -118,30 +118,14 @@ func (s *server) mount(dir, path string, options fuse.MountOptions) (*fuse.Serve
 
 // Unmount removes all mounts with the given name, which a killed server may have left behind.
 func Unmount(name string) error {
-	text, err := os.ReadFile("/proc/self/mountinfo")
+	mounts, err := mountinfo.GetMounts(func(m *mountinfo.Info) (skip, stop bool) { return m.Source != name, false })
 	if err != nil {
 		return err
 	}
-	for _, path := range mountPoints(name, string(text)) {
-		if err := unix.Unmount(path, unix.MNT_DETACH); err != nil {
-			return fmt.Errorf("unmount %s: %w", path, err)
+	for _, m := range mounts {
+		if err := unix.Unmount(m.Mountpoint, unix.MNT_DETACH); err != nil {
+			return fmt.Errorf("unmount %s: %w", m.Mountpoint, err)
 		}
 	}
 	return nil
-}
-
-// mountPoints returns the paths of the mounts with the given name. In a mountinfo line, the path is the fifth field, and the name follows
-// the " - " separator and the file system type (proc_pid_mountinfo(5)).
-func mountPoints(name, mountinfo string) (paths []string) {
-	// The kernel writes spaces, tabs, newlines and backslashes in a path as octal escapes.
-	unescaper := strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`)
-	for line := range strings.Lines(mountinfo) {
-		mountPart, fsPart, _ := strings.Cut(line, " - ")
-		fields := strings.Fields(mountPart)
-		fsFields := strings.Fields(fsPart)
-		if len(fields) > 4 && len(fsFields) > 1 && fsFields[1] == name {
-			paths = append(paths, unescaper.Replace(fields[4]))
-		}
-	}
-	return paths
 }

@@ -1,9 +1,11 @@
 package faultydisk
 
 import (
+	"crypto/rand"
 	"errors"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"syscall"
 	"testing"
@@ -11,13 +13,20 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-func TestMountPointsDecodesEscapes(t *testing.T) {
-	const mountinfo = `36 35 0:50 / /tmp/my\040runs/a\011b\012c\134040 rw - fuse.etcd-drill wanted rw
-37 35 0:51 / /tmp/other rw - fuse.etcd-drill other rw
-`
-	want := []string{"/tmp/my runs/a\tb\nc\\040"}
-	if got := mountPoints("wanted", mountinfo); !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
+func TestUnmountFindsPathsWithEscapes(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "my runs\ta\nb\\040")
+	name := rand.Text()
+	check(t, os.Mkdir(dir, 0o700))
+	if err := unix.Mount(name, dir, "tmpfs", 0, ""); err != nil {
+		t.Skipf("cannot mount a file system: %v", err)
+	}
+	t.Cleanup(func() { _ = unix.Unmount(dir, unix.MNT_DETACH) }) // fails if the test has passed
+	file := filepath.Join(dir, "file")
+	check(t, errors.Join(os.WriteFile(file, nil, 0o600), Unmount(name+"-other")))
+	_, err := os.Stat(file)
+	check(t, errors.Join(err, Unmount(name)))
+	if _, err := os.Stat(file); !errors.Is(err, os.ErrNotExist) {
+		t.Errorf("got %v for a file on the mount, want it to be gone", err)
 	}
 }
 
