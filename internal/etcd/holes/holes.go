@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 
 	"github.com/dustin/go-humanize/english"
+	"github.com/google/renameio/v2"
 )
 
 // Range is a range of revisions, including both ends. A key whose last write was in the range may be missing.
@@ -55,15 +56,7 @@ func Record(stateDir, sha256 string, ranges []Range) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return err
 	}
-	file, err := os.CreateTemp(filepath.Dir(path), ".partial-")
-	if err != nil {
-		return err
-	}
-	_, err = file.Write(content)
-	if err = errors.Join(err, file.Sync(), file.Close()); err != nil {
-		return errors.Join(err, os.Remove(file.Name()))
-	}
-	return os.Rename(file.Name(), path)
+	return renameio.WriteFile(path, content, 0o600, renameio.WithTempDir(filepath.Dir(path)))
 }
 
 // Find returns the holes of the snapshot with a hexadecimal digest, or nil if none are recorded or the state directory is inaccessible.
