@@ -18,7 +18,8 @@ import (
 	"time"
 
 	bolt "go.etcd.io/bbolt"
-	"google.golang.org/protobuf/encoding/protowire"
+	"go.etcd.io/raft/v3/raftpb"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/internal/etcd/metrics"
@@ -40,11 +41,12 @@ type follower struct {
 	exited  chan struct{}
 	client  *http.Client
 
-	last     uint64 // the index of the last entry that has been added
-	sent     uint64 // the index of the last entry that has been sent
-	awaited  uint64 // the index that must be applied before the window after the current one is sent
-	pending  []byte // the entries after sent, as fields of a raftpb.Message
-	inWindow int    // the bytes sent since awaited was set
+	last         uint64          // the index of the last entry that has been added
+	sent         uint64          // the index of the last entry that has been sent
+	awaited      uint64          // the index that must be applied before the window after the current one is sent
+	pending      []*raftpb.Entry // the entries after sent
+	pendingBytes int             // their approximate size in a message
+	inWindow     int             // the bytes sent since awaited was set
 }
 
 const (
@@ -214,48 +216,18 @@ func (f *follower) add(ctx context.Context, request []byte) error {
 	for range len(request) / bytesPerEntry {
 		f.appendEntry(nil)
 	}
-	if len(f.pending) < messageBytes {
+	if f.pendingBytes < messageBytes {
 		return nil
 	}
 	return f.send(ctx)
 }
 
-// The field numbers of raftpb.Entry (raftpb/raft.proto in go.etcd.io/raft).
-const (
-	entryTermField  protowire.Number = 2
-	entryIndexField protowire.Number = 3
-	entryDataField  protowire.Number = 4
-)
-
-// The field numbers of raftpb.Message.
-const (
-	messageTypeField    protowire.Number = 1
-	messageToField      protowire.Number = 2
-	messageFromField    protowire.Number = 3
-	messageTermField    protowire.Number = 4
-	messageLogTermField protowire.Number = 5
-	messageIndexField   protowire.Number = 6
-	messageEntriesField protowire.Number = 7
-	messageCommitField  protowire.Number = 8
-)
-
-func appendNumber(message []byte, field protowire.Number, value uint64) []byte {
-	return protowire.AppendVarint(protowire.AppendTag(message, field, protowire.VarintType), value)
-}
-
-// appendLength starts a length-delimited field. The caller appends its content.
-func appendLength(message []byte, field protowire.Number, length int) []byte {
-	return protowire.AppendVarint(protowire.AppendTag(message, field, protowire.BytesType), uint64(length))
-}
-
-// appendEntry encodes a raftpb.Entry.
+// appendEntry adds an entry with a copy of the request.
 func (f *follower) appendEntry(request []byte) {
+	const headerBytes = 12
 	f.last++
-	head := appendNumber(make([]byte, 0, 32), entryTermField, leaderTerm)
-	head = appendNumber(head, entryIndexField, f.last)
-	head = appendLength(head, entryDataField, len(request))
-	f.pending = appendLength(f.pending, messageEntriesField, len(head)+len(request))
-	f.pending = append(append(f.pending, head...), request...)
+	f.pending = append(f.pending, &raftpb.Entry{Term: new(uint64(leaderTerm)), Index: new(f.last), Data: bytes.Clone(request)})
+	f.pendingBytes += headerBytes + len(request)
 }
 
 // send sends the pending entries as committed ones. It waits if the follower is more than a window behind.
@@ -263,20 +235,25 @@ func (f *follower) send(ctx context.Context) error {
 	if f.sent == f.last {
 		return nil
 	}
-	const msgApp = 3
 	self := identity.ComputeMemberID([]string{followerURL}, followerToken)
 	leader := identity.ComputeMemberID([]string{leaderURL}, followerToken)
 	previousTerm := uint64(leaderTerm)
 	if f.sent == restoredIndex {
 		previousTerm = 1
 	}
-	message := appendNumber(f.pending, messageTypeField, msgApp)
-	message = appendNumber(message, messageToField, uint64(self))
-	message = appendNumber(message, messageFromField, uint64(leader))
-	message = appendNumber(message, messageTermField, leaderTerm)
-	message = appendNumber(message, messageLogTermField, previousTerm)
-	message = appendNumber(message, messageIndexField, f.sent)
-	message = appendNumber(message, messageCommitField, f.last)
+	message, err := proto.Marshal(&raftpb.Message{
+		Type:    raftpb.MsgApp.Enum(),
+		To:      new(uint64(self)),
+		From:    new(uint64(leader)),
+		Term:    new(uint64(leaderTerm)),
+		LogTerm: &previousTerm,
+		Index:   &f.sent,
+		Entries: f.pending,
+		Commit:  &f.last,
+	})
+	if err != nil {
+		return err
+	}
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://peer:0/raft", bytes.NewReader(message))
 	if err != nil {
 		return err
@@ -287,7 +264,8 @@ func (f *follower) send(ctx context.Context) error {
 		return fmt.Errorf("send entries to the temporary etcd: %w", err)
 	}
 	f.sent = f.last
-	f.pending = make([]byte, 0, len(message))
+	f.pending = nil
+	f.pendingBytes = 0
 	if f.inWindow += len(message); f.inWindow < windowBytes {
 		return nil
 	}
