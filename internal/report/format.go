@@ -4,14 +4,13 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"github.com/dustin/go-humanize/english"
 )
 
-// pluralize returns n followed by the noun, which gets a plural "s" unless n is 1.
+// pluralize formats a count with a noun: "1 key", "2000 keys". english.Plural would separate the thousands.
 func pluralize(n int64, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
+	return fmt.Sprint(n, " ", english.PluralWord(int(n), noun, ""))
 }
 
 // FormatDuration formats a duration with about two significant digits: "3.1s", "28s", "1m52s".

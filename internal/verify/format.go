@@ -2,25 +2,14 @@ package verify
 
 import (
 	"fmt"
-	"strings"
 	"time"
+
+	"github.com/dustin/go-humanize/english"
 )
 
-// plural formats a count with a noun that has a regular plural: "1 key", "2 keys".
+// plural formats a count with a noun: "1 key", "2000 keys". english.Plural would separate the thousands.
 func plural[N int | int64](n N, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
-}
-
-// joinNames formats a non-empty list as "a, b and c".
-func joinNames(list []string) string {
-	last := len(list) - 1
-	if last == 0 {
-		return list[0]
-	}
-	return strings.Join(list[:last], ", ") + " and " + list[last]
+	return fmt.Sprint(n, " ", english.PluralWord(int(n), noun, ""))
 }
 
 // seconds formats a duration as "1.5s".

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+
+	"github.com/dustin/go-humanize/english"
 )
 
 // State is the state of a Result.
@@ -185,7 +187,7 @@ func (v Verdict) withLost(parts []string) Verdict {
 	if len(parts) == 0 {
 		return v
 	}
-	text := "the stored evidence is incomplete: all or part of " + joinNames(parts) + " is missing"
+	text := "the stored evidence is incomplete: all or part of " + english.WordSeries(parts, "and") + " is missing"
 	v.Findings = slices.DeleteFunc(v.Findings, func(f Finding) bool { return f.Outcome != Inconclusive })
 	v.Findings = v.Findings[:min(len(v.Findings), MaxFindings-1)]
 	v.FindingCount = len(v.Findings)

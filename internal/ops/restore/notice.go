@@ -3,7 +3,8 @@ package restore
 import (
 	"fmt"
 	"io"
-	"strings"
+
+	"github.com/dustin/go-humanize/english"
 
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
@@ -67,9 +68,4 @@ func (p printer) warnings(notices []notice) {
 }
 
 // list joins names for use in a sentence.
-func list(names []string) string {
-	if len(names) < 2 {
-		return strings.Join(names, "")
-	}
-	return strings.Join(names[:len(names)-1], ", ") + " and " + names[len(names)-1]
-}
+func list(names []string) string { return english.WordSeries(names, "and") }

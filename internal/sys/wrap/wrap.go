@@ -6,7 +6,8 @@ import (
 	"io"
 	"regexp"
 	"strings"
-	"unicode"
+
+	"github.com/clipperhouse/displaywidth"
 )
 
 const (
@@ -133,19 +134,5 @@ func Truncate(line string, width int) string {
 	return strings.TrimRight(short, " ") + "…"
 }
 
-// colorCode matches an ECMA-48 SGR sequence.
-var colorCode = regexp.MustCompile("\x1b\\[[0-9;]*m")
-
-// Columns returns the number of terminal columns that text occupies.
-func Columns(text string) (columns int) {
-	for _, r := range colorCode.ReplaceAllString(text, "") {
-		switch {
-		case unicode.In(r, unicode.Mn, unicode.Me): // a combining mark
-		case unicode.In(r, unicode.Han, unicode.Hiragana, unicode.Katakana, unicode.Hangul):
-			columns += 2
-		default:
-			columns++
-		}
-	}
-	return columns
-}
+// Columns returns the number of terminal columns that text occupies. Color codes occupy none.
+func Columns(text string) int { return displaywidth.Options{ControlSequences: true}.String(text) }
