@@ -3,8 +3,7 @@ package recovery
 import (
 	"strings"
 
-	"golang.org/x/mod/semver"
-
+	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdversion"
 	"github.com/etcd-drill/etcd-drill/internal/etcd/restoreargs"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
@@ -45,7 +44,7 @@ func (p Plan) Tool() string {
 	if p.Restorer != "" {
 		return p.Restorer
 	}
-	if minor := minorOf(p.Version); minor != "" && semver.Compare(minor, "v3.5") < 0 {
+	if etcdversion.IsKnown(p.Version) && !etcdversion.HasEtcdutl(p.Version) {
 		return "etcdctl"
 	}
 	return "etcdutl"

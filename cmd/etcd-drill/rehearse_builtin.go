@@ -12,11 +12,11 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/etcd-drill/etcd-drill/deploy"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdversion"
 	"github.com/etcd-drill/etcd-drill/internal/hunt"
 	"github.com/etcd-drill/etcd-drill/internal/hunt/explore"
 	"github.com/etcd-drill/etcd-drill/internal/scenario"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
-	"github.com/etcd-drill/etcd-drill/internal/verify"
 	"github.com/etcd-drill/etcd-drill/scenarios/builtin"
 )
 
@@ -91,10 +91,10 @@ func reasonToSkip(s spec.Spec, machine explore.Machine) string {
 		}
 	}
 	bumps := slices.ContainsFunc(parsed.Steps, func(step scenario.Step) bool { return step.Bump > 0 })
-	if i := slices.IndexFunc(machine.EtcdVersions, verify.LacksBump); bumps && i >= 0 {
+	if i := slices.IndexFunc(machine.EtcdVersions, etcdversion.LacksBump); bumps && i >= 0 {
 		return fmt.Sprintf("etcd %s cannot bump the revision", machine.EtcdVersions[i])
 	}
-	if i := slices.IndexFunc(machine.EtcdVersions, verify.RefusesAddWhileDown); i >= 0 && addsStrictlyWhileDown(s, parsed.Steps) {
+	if i := slices.IndexFunc(machine.EtcdVersions, etcdversion.RefusesAddWhileDown); i >= 0 && addsStrictlyWhileDown(s, parsed.Steps) {
 		return fmt.Sprintf("etcd %s adds no member while another one is down", machine.EtcdVersions[i])
 	}
 	if !slices.ContainsFunc(parsed.Steps, func(step scenario.Step) bool { return step.Request == scenario.RequestFillLog }) {

@@ -11,9 +11,9 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdversion"
 	"github.com/etcd-drill/etcd-drill/internal/etcd/keypage"
 	"github.com/etcd-drill/etcd-drill/internal/etcd/transient"
-	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
 // ErrHashRefused means that a member rejects HashKV for a revision at which it serves the keys, and that no known bug explains this.
@@ -35,7 +35,7 @@ func requestHash(ctx context.Context, client *clientv3.Client, revision int64) (
 		return resp, err
 	}
 	if errors.Is(err, rpctypes.ErrCompacted) {
-		if member, statusErr := client.Status(ctx, endpoint); statusErr != nil || verify.RefusesCompactedHash(member.Version) {
+		if member, statusErr := client.Status(ctx, endpoint); statusErr != nil || etcdversion.RefusesCompactedHash(member.Version) {
 			return nil, err
 		}
 	}

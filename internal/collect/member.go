@@ -12,9 +12,9 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-drill/etcd-drill/harness/identity"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdversion"
 	"github.com/etcd-drill/etcd-drill/internal/etcd/keypage"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
-	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
 // ErrBehind is returned by ReadBack if the member has not reached the requested revision.
@@ -45,7 +45,7 @@ type ReadSpec struct {
 	// is set.
 	MarkerKey string
 	// HashOptional accepts a member that has been compacted at Revision and refuses to hash it, if its etcd version is known to do so. See
-	// verify.RefusesCompactedHash.
+	// etcdversion.RefusesCompactedHash.
 	HashOptional bool
 }
 
@@ -121,7 +121,7 @@ func (r *memberReader) readKeyspaceAndHash(ctx context.Context) error {
 	hash, err := getHash()
 	if r.spec.HashOptional && errors.Is(err, rpctypes.ErrCompacted) {
 		status, statusErr := r.client.Status(ctx, r.client.Endpoints()[0])
-		if statusErr == nil && verify.RefusesCompactedHash(status.Version) {
+		if statusErr == nil && etcdversion.RefusesCompactedHash(status.Version) {
 			r.result.NoHash = true
 			return nil
 		}

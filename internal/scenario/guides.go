@@ -3,6 +3,8 @@ package scenario
 import (
 	"fmt"
 	"slices"
+
+	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdversion"
 )
 
 // guide has the preconditions of one of etcd's guides for a rolling change between two minor versions.
@@ -76,7 +78,7 @@ func UnmetPreconditions(version, target string, hasAuth bool) (reasons []string)
 
 // CheckLowering returns an error if steps cannot downgrade a cluster with the given minor version to the previous one.
 func CheckLowering(minor int) error {
-	if minor >= FirstStorageMinor {
+	if etcdversion.CanDowngrade(etcdversion.OfMinor(minor)) {
 		return nil
 	}
 	err := fmt.Errorf("etcd 3.%d cannot lower the cluster version with `etcdctl downgrade`", minor)

@@ -8,8 +8,8 @@ import (
 
 	"github.com/dustin/go-humanize/english"
 
+	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdversion"
 	"github.com/etcd-drill/etcd-drill/internal/report"
-	"github.com/etcd-drill/etcd-drill/internal/verify"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
@@ -59,7 +59,7 @@ func KubernetesAdvice(bump uint64, isRestored bool, revisionsAhead int64, etcd s
 	if isRestored {
 		return []string{risk + ". Restart the API servers, then the controller managers, schedulers, kubelets and all other watch clients."}
 	}
-	if verify.LacksBump(etcd) {
+	if etcdversion.LacksBump(etcd) {
 		return []string{risk + ". Use `etcd-drill restore`, which prevents this."}
 	}
 	return []string{fmt.Sprintf("%s. Use `etcd-drill restore`, which prevents this, or pass --bump-revision %d --mark-compacted to "+

@@ -6,6 +6,7 @@ import (
 	"golang.org/x/mod/semver"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdversion"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
@@ -71,9 +72,8 @@ func restoredWAL(member string) string { return harness.Place{DataDir: RestoredD
 
 // StorageVersion returns the storage version of an etcd release, or "" for releases before 3.6.
 func StorageVersion(version string) string {
-	majorMinor := semver.MajorMinor("v" + version)
-	if majorMinor == "" || semver.Compare(majorMinor, "v3.6") < 0 {
+	if !etcdversion.HasStorageVersion(version) {
 		return ""
 	}
-	return strings.TrimPrefix(majorMinor, "v") + ".0"
+	return strings.TrimPrefix(semver.MajorMinor("v"+version), "v") + ".0"
 }

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdversion"
 	"github.com/etcd-drill/etcd-drill/internal/scenario"
-	"github.com/etcd-drill/etcd-drill/internal/verify"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
@@ -68,7 +68,7 @@ func CheckStepBump(step scenario.Step, original, restored string) error {
 }
 
 func checkVersionBumps(version string, bump uint64, remedy string) error {
-	if bump > 0 && verify.LacksBump(version) {
+	if bump > 0 && etcdversion.LacksBump(version) {
 		return fmt.Errorf("etcd %s cannot bump the revision, because its restore command has no --bump-revision flag. "+
 			"%s, or use etcd 3.5.10 or later", version, remedy)
 	}

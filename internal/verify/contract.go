@@ -3,6 +3,8 @@ package verify
 import (
 	"fmt"
 	"slices"
+
+	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdversion"
 )
 
 // Trial is the test of one promise of a build's backup tools. docs/developers/backup-tools.md lists the promises.
@@ -28,16 +30,15 @@ const (
 
 // isKnownBug reports whether the releases of the trial's version break its promise.
 func (t Trial) isKnownBug() bool {
-	minor, patch, ok := parseRelease(t.Version)
 	switch t.Name {
 	case TrialEmptyDirectory:
-		return ok && minor < 5
-	case TrialKeyOrder: // bbolt checks the order since 1.3.7
-		return ok && (minor < 5 || minor == 5 && patch < 8)
-	case TrialBumpFlags: // etcdctl 3.4 has had both flags since 3.4.27, but ignores either one alone (clientv3/snapshot/v3_snapshot.go)
-		return ok && minor == 4 && patch >= 27
-	case TrialNoHash: // Save calls hasChecksum since 3.4.8 (clientv3/snapshot/v3_snapshot.go)
-		return ok && minor == 4 && patch < 8
+		return etcdversion.RefusesEmptyDataDir(t.Version)
+	case TrialKeyOrder:
+		return etcdversion.IgnoresKeyOrder(t.Version)
+	case TrialBumpFlags:
+		return etcdversion.IgnoresLoneBumpFlag(t.Version)
+	case TrialNoHash:
+		return etcdversion.SavesWithoutChecksum(t.Version)
 	}
 	return false
 }

@@ -3,6 +3,8 @@ package verify
 import (
 	"slices"
 	"strings"
+
+	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdversion"
 )
 
 // Stage is an etcd version that members of a scenario's cluster have run.
@@ -14,7 +16,7 @@ type Stage struct {
 
 // isBetween reports whether the stage has the first version or a later one, but not the end.
 func (s Stage) isBetween(first, end string) bool {
-	return compareReleases(s.Version, first) >= 0 && compareReleases(s.Version, end) < 0
+	return etcdversion.CompareReleases(s.Version, first) >= 0 && etcdversion.CompareReleases(s.Version, end) < 0
 }
 
 // The parts of a finding's text by which explainKnownUpgrade recognizes it.
@@ -33,7 +35,12 @@ const repairMembers = "Before you upgrade to 3.6, update every member to the lat
 // never update a member's entry in the database (server/etcdserver/api/membership/store.go, unsafeSaveMemberToBackend), and 3.6 is the
 // first to read it. s may be nil.
 func (s *Scenario) explainKnownUpgrade(v Verdict) *Explanation {
-	const firstAffected, firstFixed, firstToRepairSnapshots, firstReader = "3.5.1", "3.5.20", "3.5.24", "3.6.0"
+	const (
+		firstAffected          = etcdversion.FirstToLoseMemberUpdates
+		firstFixed             = etcdversion.FirstToStoreMemberUpdates
+		firstToRepairSnapshots = etcdversion.FirstToRepairInheritedMembers
+		firstReader            = "3.6.0"
+	)
 	ran := func(first, end string) bool {
 		return slices.ContainsFunc(s.Lineage, func(stage Stage) bool { return stage.isBetween(first, end) })
 	}

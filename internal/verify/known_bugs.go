@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+
+	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdversion"
 )
 
 // Symptom describes a violation of the watch guarantees more precisely than its Kind, so that it can be matched with a known bug.
@@ -25,6 +27,8 @@ type knownBug struct {
 	fixedIn backports // according to etcd's changelogs
 }
 
+type backports = etcdversion.Backports
+
 // knownBugs returns the bugs, in the order in which they are matched. docs/developers/track-record.md describes them.
 func knownBugs() []knownBug {
 	return []knownBug{
@@ -39,7 +43,7 @@ func knownBugs() []knownBug {
 // knownBugOf returns the known bug that has the symptom in an etcd version, and the release that fixes it.
 func knownBugOf(symptom Symptom, version string) (_ knownBug, fix string, found bool) {
 	for _, bug := range knownBugs() {
-		if fix, affected := bug.fixedIn.firstWith(version); affected && bug.symptom == symptom {
+		if fix, affected := bug.fixedIn.FirstWith(version); affected && bug.symptom == symptom {
 			return bug, fix, true
 		}
 	}
@@ -57,7 +61,7 @@ func (c *Clients) oldestCause(v Violation) string {
 
 // remedyAfterUpgrade returns the advice for a user who is already upgrading to the given version.
 func (b knownBug) remedyAfterUpgrade(version string) string {
-	if fix, affected := b.fixedIn.firstWith(version); affected {
+	if fix, affected := b.fixedIn.FirstWith(version); affected {
 		return fmt.Sprintf("etcd %s has it too. Upgrade to etcd %s or later.", version, fix)
 	}
 	return "The upgrade to etcd " + version + " fixes it."
@@ -76,7 +80,7 @@ func (j *judge) reportClientViolations() {
 		}
 		name := fmt.Sprintf("etcd#%d", bug.issue)
 		remedy := "Upgrade to etcd " + fix + " or later."
-		isOldBuild := compareReleases(version, c.LastEtcd) < 0
+		isOldBuild := etcdversion.CompareReleases(version, c.LastEtcd) < 0
 		if isOldBuild {
 			remedy = bug.remedyAfterUpgrade(c.LastEtcd)
 		}
@@ -100,7 +104,7 @@ func (j *judge) reportClientViolations() {
 	}
 }
 
-// refusedHashBug describes the bug for which RefusesCompactedHash reports true.
+// refusedHashBug describes the bug for which etcdversion.RefusesCompactedHash reports true.
 const refusedHashBug = "the known bug etcd#14325: before 3.4.27 and 3.5.10, etcd cannot hash the revision at which it was compacted"
 
 // toleratesRefusedHash reports whether a runbook or a backup is under test, and the backup was compacted at its last revision. The keys are

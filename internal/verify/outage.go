@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"time"
+
+	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdversion"
 )
 
 // minOutage is the minimum time for which the survivors must be without a leader. A shorter outage could be an ordinary leader
@@ -14,7 +16,7 @@ const minOutage = 3 * time.Second
 // members run. r may be nil.
 func (r *ExternalRecovery) bumpRemedy() string {
 	for _, m := range cmp.Or(r, &ExternalRecovery{}).Members {
-		if LacksBump(m.Version) {
+		if etcdversion.LacksBump(m.Version) {
 			return "Restore with `etcd-drill restore`, because etcd " + m.Version + " cannot bump the revision, " +
 				"or restart all watch clients after a restore"
 		}

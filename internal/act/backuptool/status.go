@@ -15,11 +15,11 @@ import (
 
 	bolt "go.etcd.io/bbolt"
 	"go.etcd.io/etcd/api/v3/mvccpb"
-	"golang.org/x/mod/semver"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/act/ownrecovery"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdversion"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
@@ -45,7 +45,7 @@ func (r Runner) Status(ctx context.Context, build harness.Prepared, source recov
 	if status.Read, status.Entries, err = readStatus(path); err != nil {
 		return nil, fmt.Errorf("read %s: %w", source.Path, err)
 	}
-	if semver.Compare("v"+build.Version, "v3.6.0") >= 0 {
+	if etcdversion.StatusCountsKeys(build.Version) {
 		status.Entries = 0
 	}
 	output, err := r.run(ctx, status.Command, harness.Tool{Dir: dir}, offlineTimeout)

@@ -10,12 +10,10 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/collect"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdversion"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
-
-// firstDowngradeMinor is the first minor version of etcd 3 that reports a downgrade and its storage version.
-const firstDowngradeMinor = 6
 
 // Downgrade enables a downgrade to the previous minor version and cancels it again. Each time, it waits until every member has migrated
 // its storage. It fails with an error wrapping harness.ErrUnsupported before etcd 3.6.
@@ -25,7 +23,7 @@ func (h *History) Downgrade(ctx context.Context) error {
 		return err
 	}
 	var minor int
-	if _, err := fmt.Sscanf(health.Version, "3.%d", &minor); err != nil || minor < firstDowngradeMinor {
+	if _, err := fmt.Sscanf(health.Version, "3.%d", &minor); err != nil || !etcdversion.CanDowngrade(health.Version) {
 		return harness.Unsupported("the downgrade episode requires etcd 3.6 or later, but the cluster runs " + health.Version)
 	}
 	current := fmt.Sprintf("3.%d.0", minor)

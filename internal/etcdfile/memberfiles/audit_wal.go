@@ -8,6 +8,7 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
+	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdversion"
 	"github.com/etcd-drill/etcd-drill/internal/etcdfile/dbpages"
 	"github.com/etcd-drill/etcd-drill/internal/etcdfile/wal"
 )
@@ -31,7 +32,7 @@ func (f *Files) logOf(d *Database, directory *dbpages.Directory) *appliedLog {
 	}
 	l := &appliedLog{Log: f.WAL, applied: directory.Index}
 	l.first, l.last = f.WAL.Span(l.applied)
-	l.mayLackLastWrite = IsBefore(d.ClusterVersion, "3.6") && !IsBefore(d.ClusterVersion, "3.5")
+	l.mayLackLastWrite = etcdversion.MayLackLastWrite(d.ClusterVersion)
 	if l.last == 0 || directory.Term != 0 && directory.Term != f.WAL.Term(l.applied) {
 		return nil
 	}

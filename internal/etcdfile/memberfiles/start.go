@@ -4,8 +4,7 @@ import (
 	"errors"
 	"fmt"
 
-	"golang.org/x/mod/semver"
-
+	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdversion"
 	"github.com/etcd-drill/etcd-drill/internal/etcdfile/wal"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
@@ -35,7 +34,6 @@ func (f *Files) WouldStart() (answer Answer, reason string) {
 	case reaction == wal.Refuses, reaction == wal.Unpredictable, f.Database != nil && !f.Database.IsIntact() && !f.hasEmptyDatabase():
 		return Unknown, ""
 	}
-	// etcd 3.7 starts from the last snapshot in the WAL. 3.5 and earlier start from the last one that also has a valid file.
 	var inWAL wal.Position
 	for _, p := range f.WAL.Startup.Snapshots {
 		if p.Index > 0 {
@@ -47,11 +45,11 @@ func (f *Files) WouldStart() (answer Answer, reason string) {
 	answer, reason = f.wouldStartFrom(withFile.Index)
 	version := f.Version()
 	switch {
-	case version != "" && !IsBefore(version, "3.7"):
+	case etcdversion.StartsFromWALSnapshot(version):
 		return newAnswer, newReason
-	case !IsBefore(version, "3.6") && answer != newAnswer:
+	case !etcdversion.StartsFromSnapshotFile(version) && answer != newAnswer:
 		return Unknown, ""
-	case answer == Yes && reaction == wal.AcceptsIfRecent && (version == "" || IsBefore(version, "3.5")):
+	case answer == Yes && reaction == wal.AcceptsIfRecent && etcdversion.MayRefuseTruncatedWAL(version):
 		return Unknown, ""
 	}
 	return answer, reason
@@ -89,9 +87,4 @@ func (f *Files) wouldStartFrom(snapshot uint64) (Answer, string) {
 		return No, "its database is missing or empty"
 	}
 	return No, fmt.Sprintf("its database ends at index %d, before its Raft snapshot at index %d", applied, snapshot)
-}
-
-// IsBefore reports whether a cluster version is known and precedes a minor version such as "3.6".
-func IsBefore(version, minor string) bool {
-	return semver.IsValid("v"+version) && semver.Compare("v"+version, "v"+minor) < 0
 }

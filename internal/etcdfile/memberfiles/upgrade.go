@@ -7,6 +7,7 @@ import (
 
 	"github.com/dustin/go-humanize/english"
 
+	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdversion"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 	"github.com/etcd-drill/etcd-drill/recovery"
@@ -51,14 +52,14 @@ const (
 func (f *Files) UpgradeObstacles(database recovery.Source) (obstacles []Obstacle, isComplete bool) {
 	raft, isComplete := f.raftMembers(database.RaftIndex)
 	release := database.RecordedRelease()
-	isBefore36 := release == "" || IsBefore(release, "3.6")
-	if isBefore36 {
+	usesV2Store := release == "" || etcdversion.UsesV2Store(release)
+	if usesV2Store {
 		obstacles = slices.Concat(f.v2Obstacles(), learnerObstacles(database, raft))
 	}
 	problem := describeLeftovers(database, raft, isComplete)
 	switch {
 	case problem == "":
-	case isBefore36:
+	case usesV2Store:
 		problem += ". etcd 3.6 takes its members from that list (etcd-io/etcd#20967)"
 		obstacles = append(obstacles, Obstacle{Kind: Leftovers, Problem: problem, Cure: restartOnLatest})
 	default:

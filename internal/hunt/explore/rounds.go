@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/etcd-drill/etcd-drill/faults"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdversion"
 	"github.com/etcd-drill/etcd-drill/internal/scenario"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
@@ -151,7 +152,7 @@ func (s *sequence) missEverything() {
 
 // canAddWhileDown reports whether etcd adds a member while another one is down. With its checks on, older versions refuse (etcd#21640).
 func (s *sequence) canAddWhileDown() bool {
-	return s.machine.isAtLeast("3.6.16") || s.spec.EtcdFlag("strict-reconfig-check") == "false"
+	return s.machine.isAtLeast(etcdversion.FirstTestedAddWhileDown) || s.spec.EtcdFlag("strict-reconfig-check") == "false"
 }
 
 // join rebuilds a member from nothing, which either replaces another or leaves again. A restart then often replays these changes.
@@ -296,7 +297,7 @@ func (s *sequence) restoreOptions() (options string) {
 	if s.oneIn(6) && !s.isSizeFixed {
 		options += ", members: " + s.oneOf("1", "3")
 	}
-	if s.oneIn(3) && s.machine.isAtLeast("3.6") {
+	if s.oneIn(3) && s.machine.isAtLeast(etcdversion.FirstMinorWithBump) {
 		s.bump += s.bump + recovery.UsualBump // above every revision so far
 		options += fmt.Sprint(", bump: ", s.bump)
 	}
@@ -342,7 +343,8 @@ func (s *sequence) apply(changes []string) {
 
 // hasShortLog reports whether a member soon needs a Raft snapshot.
 func (s *sequence) hasShortLog() bool {
-	return s.spec.EtcdFlag("snapshot-count") != "" && (s.spec.EtcdFlag("snapshot-catchup-entries") != "" || !s.machine.isAtLeast("3.6"))
+	keepsFewEntries := s.spec.EtcdFlag("snapshot-catchup-entries") != "" || !s.machine.all(etcdversion.HasStableFlags)
+	return s.spec.EtcdFlag("snapshot-count") != "" && keepsFewEntries
 }
 
 // fillLog makes absent and new members need a Raft snapshot, unless that would take too long.
@@ -352,7 +354,7 @@ func (s *sequence) fillLog() bool {
 }
 
 func (s *sequence) useEtcdutl() {
-	if s.machine.isAtLeast("3.6") {
+	if s.machine.all(etcdversion.HasFullEtcdutl) {
 		s.sometimes(2, "etcdutl: "+s.oneOf(scenario.Tools()...))
 	}
 }

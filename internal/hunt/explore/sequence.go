@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/etcd-drill/etcd-drill/faults"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdversion"
 	"github.com/etcd-drill/etcd-drill/internal/scenario"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 )
@@ -74,7 +75,7 @@ func newDecks(m Machine) *decks {
 		d.recoveries[r.kind] = &deck[recoveryMethod]{cards: recoveryMethods()}
 	}
 	d.changes.cards = slices.DeleteFunc(scenario.Changes(), func(change string) bool {
-		return strings.HasSuffix(change, scenario.RequestInvalid) && !m.isHardened()
+		return strings.HasSuffix(change, scenario.RequestInvalid) && !m.all(etcdversion.IsHardened)
 	})
 	return d
 }

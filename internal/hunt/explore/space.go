@@ -5,10 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"golang.org/x/mod/semver"
-
 	"github.com/etcd-drill/etcd-drill/faults"
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdversion"
 	"github.com/etcd-drill/etcd-drill/internal/scenario/profile"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/recovery"
@@ -53,6 +52,7 @@ func drawnFaults() []string {
 
 // dimensions returns everything that is drawn. The values keep a rehearsal short.
 func dimensions() []Dimension {
+	const stableFlags = etcdversion.FirstWithStableFlags
 	always := func(d Dimension) Dimension {
 		d.inSequences = d.Values
 		return d
@@ -84,13 +84,13 @@ func dimensions() []Dimension {
 		// Half of the draws lack the authentication that JWT needs.
 		always(Dimension{Name: "profile", Values: slices.Sorted(slices.Values(append(profile.Names(), profile.JWT)))}),
 		{Name: "restore-members", Values: []string{"", "", "", "", "1", "3"}},
-		{Name: "bump-revision", Values: []string{"", "", "1000000000"}, since: "3.6"},
+		{Name: "bump-revision", Values: []string{"", "", "1000000000"}, since: etcdversion.FirstMinorWithBump},
 		{Name: "snapshot-count", Etcd: true, Values: []string{"", "100"}, inSequences: []string{"", "", "100"}},
-		{Name: "snapshot-catchup-entries", Etcd: true, Values: []string{"", "100"}, inSequences: []string{"100"}, since: "3.6"},
+		{Name: "snapshot-catchup-entries", Etcd: true, Values: []string{"", "100"}, inSequences: []string{"100"}, since: stableFlags},
 		always(Dimension{Name: "election-timeout", Etcd: true, Values: []string{"", "500"}}),
 		always(Dimension{Name: "backend-batch-limit", Etcd: true, Values: []string{"", "", "100"}}),
-		always(Dimension{Name: "compaction-batch-limit", Etcd: true, Values: []string{"", "", "100"}, since: "3.6"}),
-		always(Dimension{Name: "watch-progress-notify-interval", Etcd: true, Values: []string{"", "200ms"}, since: "3.6"}),
+		always(Dimension{Name: "compaction-batch-limit", Etcd: true, Values: []string{"", "", "100"}, since: stableFlags}),
+		always(Dimension{Name: "watch-progress-notify-interval", Etcd: true, Values: []string{"", "200ms"}, since: stableFlags}),
 	}
 }
 
@@ -110,15 +110,15 @@ type Machine struct {
 
 // isAtLeast reports whether every etcd version is the given one or later. A prerelease counts as its release.
 func (m Machine) isAtLeast(version string) bool {
-	return !slices.ContainsFunc(m.EtcdVersions, func(own string) bool {
+	return m.all(func(own string) bool {
 		release, _, _ := strings.Cut(own, "-")
-		return semver.Compare("v"+release, "v"+version) < 0
+		return etcdversion.IsAtLeast(release, version)
 	})
 }
 
-// isHardened reports whether every etcd version is tested with invalid requests.
-func (m Machine) isHardened() bool {
-	return !slices.ContainsFunc(m.EtcdVersions, func(own string) bool { return semver.Compare("v"+own, "v"+spec.OldestHardenedVersion) < 0 })
+// all reports whether every etcd version has a behavior.
+func (m Machine) all(has func(version string) bool) bool {
+	return !slices.ContainsFunc(m.EtcdVersions, func(own string) bool { return !has(own) })
 }
 
 // supportedFaults returns the faults that are drawn, and that the machine can inject.
@@ -146,7 +146,7 @@ func (m Machine) unable(d Dimension, value string) error {
 	}
 	since := d.since
 	if d.Name == "history" && (spec.Spec{Request: spec.Request{History: value}}).HasEpisode(spec.EpisodeDowngrade) {
-		since = "3.6"
+		since = etcdversion.FirstWithDowngrade
 	}
 	if value != "" && since != "" && !m.isAtLeast(since) {
 		return fmt.Errorf("requires etcd %s or later", since)

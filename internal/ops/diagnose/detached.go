@@ -9,8 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"golang.org/x/mod/semver"
-
+	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdversion"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
@@ -152,7 +151,7 @@ func (c cluster) saveDetached(m Member) []Step {
 	switch {
 	case c.copiesOpenDB(m):
 		text += " Stop the clients if you can, because a write can corrupt the copy."
-	case reopensDatabase(m.response.Status.Version):
+	case etcdversion.ReopensDatabase(m.response.Status.Version):
 		text += fmt.Sprintf(" If its database has been deleted, etcd %s hangs or saves the wrong file. In that case, run diagnose as root "+
 			"where etcd's process is visible.", m.response.Status.Version)
 	}
@@ -172,12 +171,5 @@ func (c cluster) saveStep(m Member, action, text, file string) Step {
 
 // copiesOpenDB reports whether a member's data must be read from its process, because it cannot be relied on to save a snapshot.
 func (c cluster) copiesOpenDB(m Member) bool {
-	return c.Host.Data.Use.OpenDB != "" && (!m.responds() || reopensDatabase(m.response.Status.Version))
-}
-
-// reopensDatabase reports whether an etcd version opens its database by its path again to save a snapshot (Tx.WriteTo in bbolt before
-// 1.3.12 and 1.4.3).
-func reopensDatabase(version string) bool {
-	v := "v" + version
-	return semver.Compare(v, "v3.5.23") < 0 || semver.MajorMinor(v) == "v3.6" && semver.Compare(v, "v3.6.5") < 0
+	return c.Host.Data.Use.OpenDB != "" && (!m.responds() || etcdversion.ReopensDatabase(m.response.Status.Version))
 }

@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"golang.org/x/mod/semver"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdversion"
 )
 
 // An obstacle keeps a member from being added as a learner and then promoted.
@@ -68,9 +68,9 @@ func (c cluster) whyNoPromotion() string {
 		versions[m.Name] = m.response.Status.Version
 	}
 	for _, name := range slices.Sorted(maps.Keys(versions)) {
-		// These releases forget the promotion, which later blocks the upgrade to 3.6 (etcd-io/etcd#19557).
-		if v := "v" + versions[name]; semver.Compare(v, "v3.5.1") >= 0 && semver.Compare(v, "v3.5.19") <= 0 {
-			return fmt.Sprintf("%s runs etcd %s, which does not store promotions before 3.5.20", name, versions[name])
+		if etcdversion.LosesMemberUpdates(versions[name]) {
+			return fmt.Sprintf("%s runs etcd %s, which does not store promotions before %s",
+				name, versions[name], etcdversion.FirstToStoreMemberUpdates)
 		}
 	}
 	return ""

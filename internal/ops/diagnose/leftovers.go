@@ -3,9 +3,9 @@ package diagnose
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/etcd-drill/etcd-drill/harness/identity"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdversion"
 	"github.com/etcd-drill/etcd-drill/internal/etcdfile/memberfiles"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
@@ -26,7 +26,7 @@ func (c cluster) mayListLeftovers() bool {
 	local := c.members.local()
 	isRunning := local.is(Serving, NoQuorum) && local.responds()
 	isReadable := isRunning && c.Host.hasSeenFiles() && !c.isDetached()
-	return isReadable && !memberfiles.IsBefore(local.response.Status.Version, "3.6") &&
+	return isReadable && !etcdversion.UsesV2Store(local.response.Status.Version) &&
 		c.members.listed().has(func(m Member) bool { return !m.is(Serving, NoQuorum) })
 }
 
@@ -120,7 +120,9 @@ func (c cluster) requireRealMembers(e effect) []Step {
 
 // removalWarning returns the sentences that must precede the removal of members that may be leftovers, or "".
 func (c cluster) removalWarning(removes members) string {
-	isAffected := func(m Member) bool { return !m.responds() || strings.HasPrefix(m.response.Status.Version, "3.6.") }
+	isAffected := func(m Member) bool {
+		return !m.responds() || etcdversion.MayCrashOnLeftoverRemoval(m.response.Status.Version)
+	}
 	isChecked := c.Host != nil && c.Host.Data.Membership.IsCurrent
 	doubtful := removes.where(func(m Member) bool { return !m.response.Quorum || m.is(Separate) })
 	if isChecked || len(doubtful) == 0 || !c.members.in(Serving).has(isAffected) {

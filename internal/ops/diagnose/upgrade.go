@@ -8,12 +8,13 @@ import (
 
 	"golang.org/x/mod/semver"
 
+	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdversion"
 	"github.com/etcd-drill/etcd-drill/internal/etcdfile/memberfiles"
 )
 
 // startObstacles returns the reasons why etcd 3.6 may exit on this host's files, unless an older etcd is known to be installed.
 func (h Host) startObstacles() []memberfiles.Obstacle {
-	if memberfiles.IsBefore(h.Version, "3.6") {
+	if etcdversion.UsesV2Store(h.Version) {
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(h.Data.Obstacles), func(o memberfiles.Obstacle) bool { return !o.MayPreventStart() })
@@ -48,7 +49,7 @@ func (c cluster) startOldBuild(blamesData Step) []Step {
 func (c cluster) versionToJoin(newcomer Member) (oldest string) {
 	for _, m := range c.members.without(newcomer).in(Serving) {
 		minor := strings.TrimPrefix(semver.MajorMinor("v"+m.response.Status.Version), "v")
-		if minor != "" && (oldest == "" || memberfiles.IsBefore(minor, oldest)) {
+		if minor != "" && (oldest == "" || etcdversion.IsBefore(minor, oldest)) {
 			oldest = minor
 		}
 	}
@@ -66,7 +67,7 @@ func (c cluster) installedVersion(m Member) string {
 // requireVersion keeps a member from being replaced by an etcd that is too old to join.
 func (c cluster) requireVersion(e effect) []Step {
 	installed, needed := c.installedVersion(e.newcomer), c.versionToJoin(e.newcomer)
-	if needed == "" || !memberfiles.IsBefore(installed, needed) {
+	if needed == "" || !etcdversion.IsBefore(installed, needed) {
 		return nil
 	}
 	return []Step{{Text: fmt.Sprintf("%s could not join, because its host has etcd %s, and the other members run etcd %s. Install etcd "+

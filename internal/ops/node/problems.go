@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/dustin/go-humanize"
-	"golang.org/x/mod/semver"
 
+	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdversion"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
@@ -78,8 +78,7 @@ func (m Member) Check(ctx context.Context, want Expected) []Problem {
 	}
 	p = append(p, m.CheckMembership(want.HasPeers)...)
 	s.checkQuota(&p, want.DatabaseBytes)
-	// etcd 3.4 and later exit (verifyEnv in pkg/flags/flag.go).
-	if len(s.shadowed) > 0 && s.IsComplete() && (want.Version == "" || semver.Compare("v"+want.Version, "v3.4.0") >= 0) {
+	if len(s.shadowed) > 0 && s.IsComplete() && (want.Version == "" || etcdversion.RejectsShadowedVariables(want.Version)) {
 		p.add(ProblemFlag, want.Version != "", "etcd exits if a setting is both a flag and a variable. Remove the flag or the variable: %s",
 			strings.Join(s.shadowed, ", "))
 	}

@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/mod/semver"
 
+	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdversion"
 	"github.com/etcd-drill/etcd-drill/internal/sys/glob"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
@@ -31,7 +32,7 @@ func (m Member) CheckData(ctx context.Context, versions ...string) []Problem {
 func (m Member) checkDataVersion(p *problems, own string, versions []string) {
 	minor := semver.MajorMinor("v" + own)
 	for i, version := range versions {
-		isChecked := minor != "" && (i == 0 || semver.Compare(minor, "v3.6") >= 0)
+		isChecked := minor != "" && (i == 0 || etcdversion.HasStorageVersion(own))
 		if needed := semver.MajorMinor("v" + version); isChecked && semver.Compare(needed, minor) > 0 {
 			p.add(ProblemVersion, true, "%s runs etcd %s, which refuses to start on data from version %s. Install etcd %s again",
 				m.Startup.Source, own, version, needed[1:])

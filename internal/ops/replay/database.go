@@ -13,11 +13,10 @@ import (
 
 	bolt "go.etcd.io/bbolt"
 	"go.etcd.io/etcd/api/v3/mvccpb"
-	"golang.org/x/mod/semver"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/etcd-drill/etcd-drill/harness/identity"
-	"github.com/etcd-drill/etcd-drill/internal/etcdfile/memberfiles"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdversion"
 	"github.com/etcd-drill/etcd-drill/internal/etcdfile/wal"
 )
 
@@ -99,7 +98,7 @@ func readBase(tx *bolt.Tx, b *base) error {
 			b.cluster.promote(m.ID)
 		}
 	}
-	if !storesRaftState(b.cluster.version) {
+	if etcdversion.LacksRaftState(b.cluster.version) {
 		b.position.Term = 0
 	}
 	records := tx.Bucket([]byte("key")).Cursor()
@@ -111,10 +110,6 @@ func readBase(tx *bolt.Tx, b *base) error {
 	}
 	return nil
 }
-
-// storesRaftState reports whether a cluster's etcd keeps the term and the voters in its database up to date. etcd 3.4 leaves whatever a
-// newer etcdutl has written.
-func storesRaftState(clusterVersion string) bool { return !memberfiles.IsBefore(clusterVersion, "3.5") }
 
 // revisionBytes is the length of a key in the bucket "key". The key of a deletion has one more byte.
 const revisionBytes = 8 + 1 + 8
@@ -195,7 +190,7 @@ func restoreIdentity(tx *bolt.Tx, c *cluster, at wal.Position, storageVersion st
 	putJSON("meta", "confState", state)
 	put("meta", "consistent_index", binary.BigEndian.AppendUint64(nil, at.Index))
 	put("meta", "term", binary.BigEndian.AppendUint64(nil, at.Term))
-	if !storesRaftState(c.version) {
+	if etcdversion.LacksRaftState(c.version) {
 		put("meta", "confState", nil)
 		put("meta", "term", nil)
 	}
@@ -207,7 +202,7 @@ func restoreIdentity(tx *bolt.Tx, c *cluster, at wal.Position, storageVersion st
 
 // storageVersionOf returns the storage version that etcd sets for a cluster version. Releases before 3.6 have none.
 func storageVersionOf(clusterVersion string) string {
-	if semver.Compare("v"+clusterVersion, "v3.6.0") < 0 {
+	if !etcdversion.HasStorageVersion(clusterVersion) {
 		return ""
 	}
 	return clusterVersion

@@ -22,9 +22,9 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/etcd-drill/etcd-drill/harness/identity"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdversion"
 	"github.com/etcd-drill/etcd-drill/internal/etcd/metrics"
 	"github.com/etcd-drill/etcd-drill/internal/etcd/restoreargs"
-	"github.com/etcd-drill/etcd-drill/internal/etcdfile/memberfiles"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
@@ -67,9 +67,6 @@ const (
 	stallTimeout = 30 * time.Minute
 )
 
-// canKeepHistory reports whether etcd has a flag that delays its compactions. etcd 3.5.16 was the first that is known to.
-func (e Etcd) canKeepHistory() bool { return !memberfiles.IsBefore(e.Version, "3.5.16") }
-
 // startFollower restores a database into the new directory dir and starts etcd on it. If keepHistory is set, compactions take effect for
 // requests but remove no records. The caller must call stop.
 func startFollower(ctx context.Context, etcd Etcd, database, dir string, keepHistory bool) (_ *follower, err error) {
@@ -108,7 +105,7 @@ func startFollower(ctx context.Context, etcd Etcd, database, dir string, keepHis
 		"--heartbeat-interval=100", "--election-timeout=600", "--pre-vote=true",
 	}
 	if prefix := "--"; keepHistory {
-		if strings.HasPrefix(etcd.Version, "3.5.") {
+		if etcdversion.IsKnown(etcd.Version) && !etcdversion.HasStableFlags(etcd.Version) {
 			prefix = "--experimental-"
 		}
 		args = append(args, prefix+"compaction-batch-limit=1", prefix+"compaction-sleep-interval=10000h")

@@ -9,6 +9,7 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 
 	"github.com/etcd-drill/etcd-drill/harness/identity"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdversion"
 	"github.com/etcd-drill/etcd-drill/internal/etcdfile/memberfiles"
 	"github.com/etcd-drill/etcd-drill/internal/etcdfile/wal"
 )
@@ -86,7 +87,7 @@ func memberLists(files *memberfiles.Files) []memberList {
 	if files.WAL != nil && files.WAL.First() == 1 { // the first entries add the members, even after a restore
 		others = append(others, memberList{cluster: newCluster()})
 	}
-	if memberfiles.IsBefore(files.Version(), "3.6") {
+	if etcdversion.UsesV2Store(files.Version()) {
 		return append(others, databases...)
 	}
 	return append(databases, others...)

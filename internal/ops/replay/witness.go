@@ -11,7 +11,7 @@ import (
 	"github.com/dustin/go-humanize/english"
 	bolt "go.etcd.io/bbolt"
 
-	"github.com/etcd-drill/etcd-drill/internal/etcdfile/memberfiles"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdversion"
 	"github.com/etcd-drill/etcd-drill/internal/sys/protofield"
 )
 
@@ -39,9 +39,8 @@ func witnessesFor(b *base, databases []*base) []*base {
 func (t *testimony) compare(ctx context.Context, database string) error {
 	t.isCompared = true
 	want := t.witness.source.RestorePoint
-	// etcd 3.5.0 to 3.5.2 can store the index of a write without the write, and the cluster version does not show the patch release. etcd 3.4
-	// stores no index for a request that creates no revision, which makes no difference here.
-	mayLackLastWrite := memberfiles.IsBefore(t.witness.cluster.version, "3.6") && !memberfiles.IsBefore(t.witness.cluster.version, "3.5")
+	// etcd 3.4 stores no index for a request that creates no revision, which makes no difference here.
+	mayLackLastWrite := etcdversion.MayLackLastWrite(t.witness.cluster.version)
 	if t.revision != want && (!mayLackLastWrite || t.revision != want+1) {
 		t.difference = fmt.Sprintf("at index %d, it has revision %d, but the replay has revision %d", t.witness.position.Index, want, t.revision)
 		return nil

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdversion"
 )
 
 // The profiles.
@@ -40,8 +42,7 @@ type definition struct {
 
 // table defines the profiles. The names of the gates are in server/features, and the flags in server/embed/config.go.
 func table() []definition {
-	// Earlier releases also compare hashes with members of a different cluster (server/etcdserver/corrupt.go), such as a restored one.
-	const checksClusterID = "3.5.10"
+	const checksClusterID = etcdversion.FirstToCheckClusterID
 	return []definition{
 		{Default, nil},
 		{Kubeadm, []feature{ // k3s sets both too

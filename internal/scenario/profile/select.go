@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"golang.org/x/mod/semver"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdversion"
 )
 
 const (
@@ -101,7 +101,7 @@ func (f feature) valueIn(flags []string) (value string, isSet bool) {
 
 // flagFor returns the spelling that the cluster's builds accept, or else the reason why the cluster cannot use the feature.
 func (f feature) flagFor(c Cluster, enabled map[string]bool) (flag, reason string, _ error) {
-	isTooOld := func(version string) bool { return f.since != "" && semver.Compare("v"+version, "v"+f.since) < 0 }
+	isTooOld := func(version string) bool { return f.since != "" && !etcdversion.IsAtLeast(version, f.since) }
 	switch {
 	case needsKey(f.flag) && !c.HasAuth:
 		return "", "authentication is off", nil

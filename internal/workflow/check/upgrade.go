@@ -11,6 +11,7 @@ import (
 	"github.com/dustin/go-humanize/english"
 	"golang.org/x/mod/semver"
 
+	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdversion"
 	"github.com/etcd-drill/etcd-drill/internal/etcdfile/memberfiles"
 	"github.com/etcd-drill/etcd-drill/internal/scenario"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
@@ -95,12 +96,12 @@ func describeOthers(names []string, others map[string]string) string {
 func upgradeWarnings(source recovery.Source, running []string, version string, isChosen bool) []string {
 	tested := strings.TrimPrefix(semver.MajorMinor("v"+version), "v")
 	written := cmp.Or(source.RecordedRelease(), "3.5") // later releases always record their version
-	if !memberfiles.IsBefore(written, tested) {
+	if !etcdversion.IsBefore(written, tested) {
 		return nil
 	}
 	var obstacles []memberfiles.Obstacle
 	isComplete := true
-	if !memberfiles.IsBefore(tested, "3.6") {
+	if !etcdversion.UsesV2Store(tested) {
 		obstacles, isComplete = upgradeObstacles(source)
 	}
 	if !isChosen && len(obstacles) == 0 {
@@ -109,7 +110,7 @@ func upgradeWarnings(source recovery.Source, running []string, version string, i
 	scope := fmt.Sprintf("this check tested a restore on etcd %s, and not an upgrade in place", tested)
 	if !isComplete {
 		hidden := "every member that an old restore has left in the database"
-		if memberfiles.IsBefore(written, "3.6") {
+		if etcdversion.UsesV2Store(written) {
 			hidden = "v2 content, and " + hidden
 		}
 		scope += ". Only a data directory with its complete WAL shows " + hidden +
@@ -119,7 +120,7 @@ func upgradeWarnings(source recovery.Source, running []string, version string, i
 	if isChosen {
 		unmet = unmetPreconditions(source, running, written, tested)
 	}
-	if isComplete && len(obstacles)+len(unmet) == 0 && !memberfiles.IsBefore(tested, "3.6") {
+	if isComplete && len(obstacles)+len(unmet) == 0 && !etcdversion.UsesV2Store(tested) {
 		scope += ". The files show none of the known obstacles to that upgrade"
 	}
 	if oldest := scenario.OldestUpgradable(written, tested); oldest != "" && len(running) == 0 {

@@ -7,14 +7,12 @@ import (
 	"slices"
 	"strings"
 
-	"golang.org/x/mod/semver"
-
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdversion"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/internal/ledger/ledgerfile"
 	"github.com/etcd-drill/etcd-drill/internal/load"
-	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 	"github.com/etcd-drill/etcd-drill/internal/verify/model"
 )
@@ -61,12 +59,7 @@ func (d *Drill) Misbehavior() (m load.Misbehavior, used bool) {
 	if d.inScenario() { // see FollowBuilds
 		oldest = d.restoreEtcd
 	}
-	return m, !isCrashPoint && IsHardened(oldest.Version)
-}
-
-// IsHardened reports whether an etcd version is tested with misbehaving clients.
-func IsHardened(version string) bool {
-	return semver.Compare("v"+version, "v"+spec.OldestHardenedVersion) >= 0
+	return m, !isCrashPoint && etcdversion.IsHardened(oldest.Version)
 }
 
 // PrepareMisbehavior creates the user of the clients that misbehave, and checks how the members treat them during an alarm. If the drill

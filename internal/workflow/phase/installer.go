@@ -11,6 +11,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/act/admin"
 	"github.com/etcd-drill/etcd-drill/internal/etcd/election"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdversion"
 	"github.com/etcd-drill/etcd-drill/internal/scenario"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 )
@@ -91,16 +92,10 @@ func (d *Drill) AllowJoining(ctx context.Context, cluster *harness.Cluster, via 
 		return nil
 	}
 	m, err := cluster.Member(via)
-	if err != nil || !ReportsDowngrade(in.VersionOf(m)) {
+	if err != nil || !etcdversion.ReportsDowngrade(in.VersionOf(m)) {
 		return err
 	}
 	return admin.SetDowngrade(ctx, m, "")
-}
-
-// ReportsDowngrade reports whether a member with the given version can say whether a downgrade is enabled. The oldest such version is the
-// oldest target of a downgrade.
-func ReportsDowngrade(version string) bool {
-	return scenario.Minor(version) >= scenario.FirstStorageMinor-1
 }
 
 // VersionOf returns the version of the build with which a member has been installed.
