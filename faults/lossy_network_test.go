@@ -21,17 +21,18 @@ func (n *filteringNode) Cut(_ context.Context, cut harness.Cut) error {
 
 func (*filteringNode) Reaches(context.Context, []harness.Node) ([]bool, error) { return nil, nil }
 
-// A runtime that was written for 0.8.0 reads only Percent, and drops all packets if that is 0.
-func TestLossyNetworkSetsPercentAndShare(t *testing.T) {
-	for share, percent := range map[float64]int{defaultLoss: 20, minLoss: 1, 0.29: 29, 0.126: 13, 0.999: 99} {
+func (*filteringNode) Dropped(context.Context) (int, error) { return 0, nil }
+
+func TestLossyNetworkDropsTheExactShare(t *testing.T) {
+	for _, share := range []float64{defaultLoss, minLoss, 0.126, 0.999} {
 		node := new(filteringNode)
 		victim := victimOn(t, node)
 		victim.Random = rand.New(rand.NewPCG(1, 1))
 		if err := (lossyNetworkFault{share: share}).Hit(t.Context(), victim); err != nil {
 			t.Fatal(err)
 		}
-		if node.cut.Percent != percent || node.cut.Share != share {
-			t.Errorf("got %+v, want %d percent and the share %g", node.cut, percent, share)
+		if node.cut.Share != share {
+			t.Errorf("got %+v, want the share %g", node.cut, share)
 		}
 	}
 }

@@ -84,7 +84,7 @@ func publishedNetwork(engineHost string, remote bool) siteNetwork {
 	return n
 }
 
-// Assumed implements harness.Assumer.
+// Assumed implements capability.Assumer.
 func (s *site) Assumed() []string {
 	if !s.network.published {
 		return nil

@@ -88,7 +88,7 @@ func (d *volume) Fetch(ctx context.Context, name string, w io.Writer) error {
 	return nil
 }
 
-// List implements harness.Lister. The engine can list a directory only by sending all of it.
+// List implements capability.Lister. The engine can list a directory only by sending all of it.
 func (d *volume) List(ctx context.Context) (names []string, err error) {
 	archive, err := d.site.runtime.readArchive(ctx, d.helper, dataDir)
 	if errors.Is(err, fs.ErrNotExist) {

@@ -16,7 +16,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 )
 
-// Runner is a harness.Workplace or a *Host.
+// Runner is a capability.Workplace or a *Host.
 type Runner interface {
 	RunProgram(ctx context.Context, command *exec.Cmd) error
 }

@@ -1,7 +1,6 @@
 package packets
 
 import (
-	"cmp"
 	"encoding/binary"
 	"math"
 	"net/netip"
@@ -44,13 +43,12 @@ func drop(rules Rules) error {
 		Hooknum:  nftables.ChainHookOutput,
 		Priority: nftables.ChainPriorityFilter,
 	})
-	share := cmp.Or(rules.Share, float64(rules.Percent)/100)
 	for _, address := range rules.From {
-		exprs := dropRule(address, sourceOffsetIPv4, sourceOffsetIPv6, share)
+		exprs := dropRule(address, sourceOffsetIPv4, sourceOffsetIPv6, rules.Share)
 		conn.AddRule(&nftables.Rule{Table: table, Chain: incoming, Exprs: exprs})
 	}
 	for _, address := range rules.To {
-		exprs := dropRule(address, destinationOffsetIPv4, destinationOffsetIPv6, share)
+		exprs := dropRule(address, destinationOffsetIPv4, destinationOffsetIPv6, rules.Share)
 		conn.AddRule(&nftables.Rule{Table: table, Chain: outgoing, Exprs: exprs})
 	}
 	if rules.All {

@@ -41,48 +41,26 @@ type Lister interface {
 	List(ctx context.Context) ([]string, error)
 }
 
-// Counting is an optional interface for a Filtering node that counts dropped packets.
-type Counting interface {
-	// Dropped returns the number of packets that the current Cut has dropped.
-	Dropped(ctx context.Context) (int, error)
-}
-
-// Delaying is an optional interface for a Node that supports latency injection; see RunConfig.SlowNetwork.
+// Delaying is an optional interface for a Node that supports latency injection; see harness.RunConfig.SlowNetwork.
 type Delaying interface {
 	// Delay delays the traffic in both directions on connections to the node's peer port by a random duration between minDelay and maxDelay.
 	// Passing zero for both removes the delay.
 	Delay(ctx context.Context, minDelay, maxDelay time.Duration) error
-	// Delayed returns the number of transmissions that were delayed since the last call to Delay.
-	Delayed(ctx context.Context) (int, error)
-}
-
-// SendDelaying is an optional interface for a Delaying node that supports an exact round-trip time.
-type SendDelaying interface {
 	// DelaySending is like Delay, but delays only the data that the node sends, and by a fixed duration.
 	DelaySending(ctx context.Context, delay time.Duration) error
+	// Delayed returns the number of transmissions that were delayed since the last call to Delay or DelaySending.
+	Delayed(ctx context.Context) (int, error)
 }
 
 // Misbehaving is an optional interface for a Disk that can simulate hardware faults while a node is running.
 type Misbehaving interface {
-	// Behave sets the disk's fault state and returns once it is in effect. It returns an error wrapping ErrUnsupported unless
-	// RunConfig.FaultyDisks is set.
+	// Behave sets the disk's fault state and returns once it is in effect. It returns an error wrapping harness.ErrUnsupported unless
+	// harness.RunConfig.FaultyDisks is set.
 	Behave(ctx context.Context, state faultydisk.State) error
-}
-
-// SyncDelaying is an optional interface for a Misbehaving disk that supports an exact sync time.
-type SyncDelaying interface {
 	// DelaySyncs is like Behave with faultydisk.Slow, but delays each sync by a fixed duration.
 	DelaySyncs(ctx context.Context, delay time.Duration) error
-}
-
-// Hindering is an optional interface for a Misbehaving disk that counts the operations affected by a fault.
-type Hindering interface {
 	// Hindered returns the number of operations that the disk has delayed or failed since its fault state last changed.
 	Hindered(ctx context.Context) (int, error)
-}
-
-// Monitored is an optional interface for a Misbehaving disk that reports its status. A disk fault cannot be confirmed without it.
-type Monitored interface {
 	// Status returns the disk's fault state and the number of changes that its nodes have sent to it.
 	Status(ctx context.Context) (faultydisk.Status, error)
 }

@@ -93,7 +93,7 @@ func (d *Disk) fetch(path string, w io.Writer) (err error) {
 	return err
 }
 
-// List implements harness.Lister.
+// List implements capability.Lister.
 func (d *Disk) List(ctx context.Context) (names []string, err error) {
 	if _, err := os.Lstat(d.Data()); errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
