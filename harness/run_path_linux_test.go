@@ -6,6 +6,8 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/etcd-drill/etcd-drill/internal/testcluster/runrecord"
 )
 
 func TestDeadRunWithNonUTF8PathIsRemoved(t *testing.T) {
@@ -18,7 +20,7 @@ func TestDeadRunWithNonUTF8PathIsRemoved(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	dead, err := DeadRuns(state)
+	dead, err := runrecord.DeadRuns(state)
 	if err != nil || len(dead) != 1 {
 		t.Fatalf("got %v, %v, want one dead run", dead, err)
 	}

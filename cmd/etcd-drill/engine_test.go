@@ -19,6 +19,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
 	"github.com/etcd-drill/etcd-drill/internal/ops/doctor"
+	"github.com/etcd-drill/etcd-drill/internal/testcluster/runrecord"
 )
 
 // fakeEngine is a container engine that describes itself and has no containers.
@@ -185,7 +186,7 @@ func TestCleanWithProcessRuntimeRemovesDeadContainerRun(t *testing.T) {
 	clean := engine.command(t, "clean", "--runtime", "process")
 	clean.Env = append(clean.Env, "ETCD_DRILL_STATE_DIR="+stateDir)
 	requireExit(t, clean, exitPassed)
-	if harness.HasRecord(stateDir, id) {
+	if runrecord.Exists(stateDir, id) {
 		t.Error("the run was not removed")
 	}
 }

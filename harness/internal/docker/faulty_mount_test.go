@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/harness/linked"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+	"github.com/etcd-drill/etcd-drill/internal/testcluster/runrecord"
 )
 
 // If the mount has not propagated, Podman binds an ordinary directory instead.
@@ -43,7 +43,7 @@ func TestDiskProbeIsRecordedInTheStateDirectory(t *testing.T) {
 		finished()
 	}()
 	waitErr := await.Until(probing, await.Condition{Name: "a recorded run"}, func(context.Context) error {
-		ids, err := harness.LivingIDs(state)
+		ids, err := runrecord.LivingIDs(state)
 		if err == nil && len(ids) == 0 {
 			err = errors.New("there is none")
 		}

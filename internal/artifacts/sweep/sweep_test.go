@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/testcluster/runrecord"
 )
 
 // lateRuntime is a runtime whose engine creates one resource just after the first sweep.
@@ -107,7 +108,7 @@ func TestRunIsSweptOnlyOnItsEngine(t *testing.T) {
 		if (len(swept) == 1) != c.swept || (err == nil) != c.swept {
 			t.Errorf("%+v: got %v, %v; want swept: %t", c, swept, err, c.swept)
 		}
-		records, err := harness.DeadIDs(state)
+		records, err := runrecord.DeadIDs(state)
 		if err != nil || (len(records) == 0) != c.swept {
 			t.Errorf("%+v: got records %v, %v; want none only after a sweep", c, records, err)
 		}

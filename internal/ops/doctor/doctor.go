@@ -10,9 +10,9 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/harness/host"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
+	"github.com/etcd-drill/etcd-drill/internal/testcluster/runrecord"
 )
 
 // State is the result of one check.
@@ -77,7 +77,7 @@ func Examine(ctx context.Context, cfg host.Config, runsDir, stateDir string) (Di
 		measured = runsDir
 	}
 	capacity, capacityErr := spec.MeasureRoom(measured, spec.DefaultSpec())
-	deadRunIDs, recordsErr := harness.DeadIDs(stateDir)
+	deadRunIDs, recordsErr := runrecord.DeadIDs(stateDir)
 	runsDir, dirErr := filepath.Abs(runsDir)
 	if err := errors.Join(capacityErr, recordsErr, dirErr); err != nil {
 		return Diagnosis{}, err
