@@ -9,16 +9,12 @@ import (
 )
 
 func TestReleasedReportsMatchTheSchema(t *testing.T) {
-	schema, err := schematest.Load("../../docs/report.schema.json")
-	if err != nil {
-		t.Fatal(err)
-	}
 	for release, runs := range releasedResults() {
 		dir := extract(t, release)
 		for run := range runs {
 			stored, err := os.ReadFile(filepath.Join(dir, run, "report.json"))
 			if err == nil {
-				err = schema.Validate(stored)
+				err = schematest.Validate("../../docs/report.schema.json", stored)
 			}
 			if err != nil {
 				t.Errorf("%s %s: %v", release, run, err)
