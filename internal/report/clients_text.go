@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/etcd-drill/etcd-drill/internal/ledger/availability"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
@@ -107,9 +108,9 @@ func (r Report) stepOf(at time.Time) int {
 }
 
 // gapOfStep returns the longest gap that began with a step. It omits a gap that a recovery's own time describes better.
-func (r Report) gapOfStep(i int) (longest Gap) {
+func (r Report) gapOfStep(i int) (longest availability.Gap) {
 	if r.Clients == nil {
-		return Gap{}
+		return availability.Gap{}
 	}
 	recoveries := r.Scenario.Recoveries()
 	for _, step := range r.Scenario.Steps {
@@ -122,7 +123,8 @@ func (r Report) gapOfStep(i int) (longest Gap) {
 			return rto.outageLength() > gap.Duration && gap.To.After(rto.SignalAt) && gap.From.Before(rto.SignalAt.Add(rto.outageLength()))
 		}
 		// The last acknowledged put precedes the fault.
-		if gap.Duration >= longest.Duration && r.stepOf(gap.From.Add(writeSpacing)) == i && !slices.ContainsFunc(recoveries, covers) {
+		isCausedByStep := r.stepOf(gap.From.Add(availability.WriteSpacing)) == i
+		if gap.Duration >= longest.Duration && isCausedByStep && !slices.ContainsFunc(recoveries, covers) {
 			longest = gap
 		}
 	}
@@ -149,14 +151,14 @@ func (r Report) clientFacts() []fact {
 	var facts []fact
 	c := r.Clients
 	if r.showsGap() {
-		text := c.LongestGap.text()
+		text := gapText(c.LongestGap)
 		if !c.LongestGap.AtLeast && c.hasExclusions() {
 			text += withoutPauses
 		}
 		facts = append(facts, fact{Label: "longest gap", Value: text})
 	}
 	if c.Acknowledged > 0 {
-		facts = append(facts, fact{Label: "latency", Value: c.latencyText()})
+		facts = append(facts, fact{Label: "latency", Value: latencyText(c.Figures)})
 	}
 	return slices.Concat(facts, c.electionFacts(), r.ordinaryFacts())
 }
@@ -223,12 +225,12 @@ func (r Report) clientNotes(i int) []string {
 	const notable = 500 * time.Millisecond
 	var parts []string
 	if gap := r.gapOfStep(i); gap.Duration >= notable {
-		parts = append(parts, "gap "+gap.text())
+		parts = append(parts, "gap "+gapText(gap))
 	}
 	// Writes that have waited for the end of a gap are slow too, but say nothing new.
 	step := r.Scenario.Steps[i]
 	if f := step.Clients; f != nil && !step.Final && f.MedianLatency >= max(notable, f.LongestGap.Duration) {
-		parts = append(parts, "latency "+f.latencyText())
+		parts = append(parts, "latency "+latencyText(*f))
 	}
 	if parts == nil {
 		return nil
@@ -236,7 +238,7 @@ func (r Report) clientNotes(i int) []string {
 	return []string{strings.Join(parts, "; ")}
 }
 
-func (g Gap) text() string {
+func gapText(g availability.Gap) string {
 	switch {
 	case g.AtMost > 0:
 		return formatShortDuration(g.Duration) + " to " + formatShortDuration(g.AtMost)
@@ -246,7 +248,7 @@ func (g Gap) text() string {
 	return formatShortDuration(g.Duration)
 }
 
-func (f ClientFigures) latencyText() string {
+func latencyText(f availability.Figures) string {
 	return fmt.Sprintf("median %s, p99 %s", formatLatency(f.MedianLatency), formatLatency(f.P99Latency))
 }
 
@@ -276,9 +278,9 @@ func (v *timeView) addClients(r Report, axis timeline) {
 		}
 	}
 	gap := c.LongestGap
-	if spansPause := gap.Length()-gap.Duration > writeSpacing; gap.Duration > 0 && r.showsGap() && !spansPause {
-		part := axis.segment(gap.From, gap.To, clientsUnserved, gap.text())
-		part.Title = fmt.Sprintf("longest gap: %s, between %s and %s", gap.text(), axis.offset(gap.From), axis.offset(gap.To))
+	if spansPause := gap.Length()-gap.Duration > availability.WriteSpacing; gap.Duration > 0 && r.showsGap() && !spansPause {
+		part := axis.segment(gap.From, gap.To, clientsUnserved, gapText(gap))
+		part.Title = fmt.Sprintf("longest gap: %s, between %s and %s", gapText(gap), axis.offset(gap.From), axis.offset(gap.To))
 		v.Lanes = append(v.Lanes, lane{Name: "longest gap", Parts: []segment{part}})
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
+	"github.com/etcd-drill/etcd-drill/internal/ledger/availability"
 )
 
 // buckets is the number of equal time intervals in a histogram.
@@ -104,7 +105,7 @@ func (h *histogram) add(e ledger.Entry) {
 // count adds a request to the buckets. A request that returned outside the axis counts only for the time in which it was in flight.
 func (h *histogram) count(e ledger.Entry) {
 	at := h.span.bucket(e.Return)
-	isRejected := e.Outcome == ledger.Refused || resultOfWrite(e) == writeRejected
+	isRejected := e.Outcome == ledger.Refused || availability.IsRejected(e)
 	hasResponse := e.Outcome == ledger.Acknowledged || isRejected
 	switch {
 	case !h.span.contains(e.Return):

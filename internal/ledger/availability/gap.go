@@ -1,4 +1,4 @@
-package report
+package availability
 
 import (
 	"slices"
@@ -19,8 +19,8 @@ type Gap struct {
 }
 
 const (
-	// writeSpacing is an upper bound on the usual time between two acknowledged puts of a healthy cluster.
-	writeSpacing = 100 * time.Millisecond
+	// WriteSpacing is an upper bound on the usual time between two acknowledged puts of a healthy cluster.
+	WriteSpacing = 100 * time.Millisecond
 	// heldBackAfter is the delay from which a fault may have held back an acknowledgment.
 	heldBackAfter = 500 * time.Millisecond
 	// stalledAfter is the time without an acknowledged put after which writes are failing, even if no fault explains that.
@@ -71,7 +71,7 @@ func (w *workloadLog) addDelayed() {
 	for _, put := range w.delayed {
 		i, _ := slices.BinarySearch(w.bounds, put.To.UnixNano())
 		gapStart := time.Unix(0, w.bounds[max(i-1, 0)])
-		if isHeldBack := put.From.Sub(gapStart) < writeSpacing && put.To.Sub(gapStart) > heldBackAfter; !isHeldBack {
+		if isHeldBack := put.From.Sub(gapStart) < WriteSpacing && put.To.Sub(gapStart) > heldBackAfter; !isHeldBack {
 			w.bounds = slices.Insert(w.bounds, i, put.To.UnixNano())
 		}
 	}
@@ -126,10 +126,10 @@ func (w *workloadLog) counted(from, to int64) (length time.Duration) {
 }
 
 // longestGap returns the longest gap that overlaps a period, at its full length.
-func (l clientLog) longestGap(p ledger.Period) (longest Gap) {
+func (l Log) longestGap(p ledger.Period) (longest Gap) {
 	start, end := p.From.UnixNano(), p.To.UnixNano()
 	// A gap begins at the last acknowledged put, which can be just before the step that causes it. The previous step is not to blame.
-	margin := min(writeSpacing, p.Length()/10)
+	margin := min(WriteSpacing, p.Length()/10)
 	var possible time.Duration // the greatest length that an unfinished gap can have
 	isOpenEnded := false
 	for _, w := range l.workloads {
