@@ -35,16 +35,14 @@ func History(dir string) (report.History, error) {
 			summary = report.SummaryOf(r)
 		} else if ReadJSON(f.Comparison(), &comparison) == nil {
 			summary = comparison.Past()
+			if summary.At.IsZero() {
+				summary.At = f.firstEventTime()
+			}
 		} else {
 			return nil
 		}
 		summary.Folder = filepath.Clean(path)
 		summary.Reports = f.htmlReports()
-		if summary.At.IsZero() {
-			if events, err := ReadEvents(f.Events()); err == nil && len(events) > 0 {
-				summary.At = events[0].At
-			}
-		}
 		runs = append(runs, summary)
 		return fs.SkipDir
 	})

@@ -117,7 +117,7 @@ func TestHistoryListsTheReportsOfAComparison(t *testing.T) {
 func TestHistoryReportsDecreasedObjectCounts(t *testing.T) {
 	nightlyRun := func(day int, given string, secrets, namespaces int64) report.RunSummary {
 		return report.SummaryOf(report.Report{
-			Phases: []report.Phase{{StartedAt: time.Date(2026, 12, day, 3, 0, 0, 0, time.UTC)}},
+			Execution: report.Execution{StartedAt: time.Date(2026, 12, day, 3, 0, 0, 0, time.UTC)},
 			Backup: &report.Backup{Given: given, Inside: "x.db", Keys: 1000, Kubernetes: &ledger.Kubernetes{Resources: []ledger.Resource{
 				{Name: "secrets", Objects: secrets}, {Name: "namespaces", Objects: namespaces}, {Name: "events", Objects: 100 / int64(day)},
 			}}},

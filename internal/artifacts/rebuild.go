@@ -36,7 +36,7 @@ func (f Folder) rebuildReport(ev verify.Evidence) report.Report {
 	}
 	r = report.WithSpecWarnings(r, warnings)
 	if ev.Witness != verify.BySource && ev.Runbook == nil {
-		r.StoredKind = report.KindRehearsal
+		r.Kind = report.KindRehearsal
 	}
 	if ev.Source != nil {
 		r.Spec.Source = ev.Source.Kind

@@ -78,6 +78,7 @@ func (f Folder) newJudgement(verdict verify.Verdict, ev storedEvidence) (Judgeme
 	result.Report.Folder = string(f)
 	ev.copyFreshness(&result.Report)
 	ev.copyRecovery(&result.Report)
+	result.Report = f.completed(result.Report)
 	if r := &result.Report; r.Interruption == "" && r.Spec.Interrupt == "" { // earlier releases only logged it
 		events, _ := ReadEvents(f.Events()) // the verdict does not depend on the log
 		r.Interruption = describeInterruption(events)
@@ -85,7 +86,6 @@ func (f Folder) newJudgement(verdict verify.Verdict, ev storedEvidence) (Judgeme
 	if measured := result.Report.Clients; measured != nil {
 		result.Report = f.WithClients(result.Report, measured.Measurements)
 	}
-	result.Report.StoredKind = report.KindOf(result.Report)
 	result.Report = report.HoldAgain(report.AsObserved(result.Report))
 	f.withholdResult(&result, ev)
 	return result, nil

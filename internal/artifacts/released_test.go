@@ -149,6 +149,9 @@ func expectRunOpens(t *testing.T, run string, want report.Result) {
 	if got := result.Report.Result(); got != want || !result.Early && result.newOutcome != result.Before {
 		t.Errorf("got result %s, want %s; %s: %+v", got, want, result.Agreement(), result.Report.Verdict.Findings)
 	}
+	if r := result.Report; r.Kind == "" || r.Execution.StartedAt.IsZero() {
+		t.Errorf("got the kind %q and the start %s, want both", r.Kind, r.Execution.StartedAt)
+	}
 	var page, text strings.Builder
 	document, err := json.Marshal(result.Report)
 	if err := errors.Join(err, result.RenderTo(&page), report.WriteText(&text, result.Report, report.Style{})); err != nil {

@@ -1,7 +1,6 @@
 package report
 
 import (
-	"cmp"
 	"fmt"
 	"time"
 )
@@ -23,7 +22,7 @@ const maxFuture = 14 * time.Hour
 // backupAge returns the age of the backup at the start of the drill, or the reason why it is unknown.
 func (r Report) backupAge() (age time.Duration, unknown string) {
 	b := r.Backup
-	since, source := b.ageBasis()
+	source := b.AgeSource
 	switch {
 	case len(r.Phases) == 0:
 		return 0, "the backup was not read"
@@ -38,38 +37,16 @@ func (r Report) backupAge() (age time.Duration, unknown string) {
 	case source == "":
 		return 0, "the backup has no timestamp"
 	}
-	age = r.Phases[0].StartedAt.Round(0).Sub(since.Round(0)) // Round(0) removes the monotonic clock
+	age = r.Phases[0].StartedAt.Round(0).Sub(b.AgeSince.Round(0)) // Round(0) removes the monotonic clock
 	if age < -maxFuture {
 		return 0, "the backup's timestamp is in the future"
 	}
 	return max(age, 0), ""
 }
 
-// ageBasis returns the time from which the age is measured, and its source. The source is empty if there is no such time.
-//
-// Reports of earlier releases have no AgeSource. For them, it returns the time that those releases used, so that a stored run keeps its
-// age.
-func (b *Backup) ageBasis() (since time.Time, source string) {
-	const firstYear = 2015 // an earlier time, such as the Unix epoch, is a placeholder for an unknown time
-	saved := cmp.Or(b.Saved, b.Modified)
-	switch {
-	case b.AgeSource != "":
-		return b.AgeSince, b.AgeSource
-	case !b.Heartbeat.IsZero() && b.Canary != "":
-		return b.Heartbeat, ageFromCanary
-	case !b.Heartbeat.IsZero():
-		return b.Heartbeat, ageFromHeartbeat
-	case saved.Year() < firstYear:
-		return time.Time{}, ""
-	case saved.Equal(b.Modified):
-		return saved, ageFromModified
-	}
-	return saved, ageFromName
-}
-
 // AgeEvidence describes the source of the backup's age, for example "the timestamp in its name". It is empty if there is none.
 func (b *Backup) AgeEvidence() string {
-	_, source := b.ageBasis()
+	source := b.AgeSource
 	switch {
 	case source == ageFromCanary:
 		return fmt.Sprintf("the timestamp in the key %q", b.Canary)
@@ -95,7 +72,8 @@ func (r Report) lossSinceBackup() (short, text string) {
 	if unknown != "" {
 		return "UNKNOWN", "all writes made after the backup; " + unknown
 	}
-	since, source := r.Backup.ageBasis()
+	since := r.Backup.AgeSince
+	source := r.Backup.AgeSource
 	if source == ageFromCanary || source == ageFromHeartbeat {
 		return formatAge(age), "since " + r.Backup.AgeEvidence() + " in the backup (" + FormatTime(since) + ")"
 	}

@@ -40,7 +40,7 @@ func TestStoredRunKeepsItsAge(t *testing.T) {
 	r.Backup.Named = begin().Add(-12 * time.Hour)
 	r.Backup.Modified = begin().Add(-time.Minute)
 	r.Backup.Saved = r.Backup.Modified
-	if age, unknown := r.backupAge(); age != time.Minute || unknown != "" {
+	if age, unknown := Completed(r).backupAge(); age != time.Minute || unknown != "" {
 		t.Errorf("got %s, %q, want %v and %q", age, unknown, time.Minute, "")
 	}
 }

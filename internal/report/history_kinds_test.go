@@ -14,7 +14,7 @@ import (
 func TestHistorySeparatesKinds(t *testing.T) {
 	run := func(r report.Report, recovery time.Duration) report.RunSummary {
 		r.RTO.Total = recovery
-		return report.SummaryOf(r)
+		return report.SummaryOf(report.Completed(r))
 	}
 	check := intactDrill()
 	check.Backup = &report.Backup{Given: "etcd.db"}
@@ -52,7 +52,7 @@ func TestKindOfEarlierRunsThatEndedEarly(t *testing.T) {
 		"rehearse":                                                              report.KindRehearsal,
 		"observe":                                                               report.KindObserve,
 	} {
-		if got := report.KindOf(report.Report{Title: title}); got != want {
+		if got := report.Completed(report.Report{Title: title}).Kind; got != want {
 			t.Errorf("%s: got %s, want %s", title, got, want)
 		}
 	}

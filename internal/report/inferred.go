@@ -64,7 +64,7 @@ func (r Report) inferredFields() (fields []string) {
 	case r.RTO.SignalAt.IsZero():
 	case r.isObservation():
 		fields = append(fields, "outage", "phases", "rto.signalAt")
-	case KindOf(r) == KindGameDay:
+	case r.Kind == KindGameDay:
 		fields = append(fields, "rto.signalAt", "rto.parts")
 	case r.Backup == nil:
 		fields = append(fields, "rto.signalAt")
@@ -117,7 +117,7 @@ func (p Page) observedEvents() (events []LogLine) {
 		omitted = []string{"started", "first-read", "signalled", "observed", "handed-over"}
 		labels["struck"] = "writes stopped"
 		labels["ready"] = "writes stalled"
-	case KindOf(r) == KindGameDay:
+	case r.Kind == KindGameDay:
 		omitted = []string{"started", "first-read", "planned", "runbook-ended"}
 		labels["handed-over"] = "outage announced"
 		labels["step"] = "command"

@@ -13,7 +13,8 @@ import (
 // gameDay is the report of a game day as earlier releases stored it, with the details of the drill's own backup and cluster.
 func gameDay() report.Report {
 	r := intactDrill()
-	r.Execution.StartedAt = noon()
+	r.Kind = report.KindGameDay
+	r.Execution = report.Execution{StartedAt: noon(), User: "alice"}
 	r.Title = "3 members, quorum killed, recovered by people"
 	r.Digests.Database = "c0ffee"
 	r.Plan.Route = "by people"

@@ -1,7 +1,5 @@
 package report
 
-import "strings"
-
 // Kind is a kind of run. Results and recovery times are comparable only within a kind.
 type Kind string
 
@@ -35,28 +33,4 @@ func (k Kind) Title() string {
 		KindGameDay:   "Game days",
 		KindObserve:   "Observed recoveries",
 	}[k]
-}
-
-// KindOf returns the kind of the run. Earlier releases did not store it, so it is then derived from the report's sections or, if the run
-// ended before it had any, from its title.
-func KindOf(r Report) Kind {
-	switch {
-	case r.Job != nil:
-		return KindBackup
-	case r.StoredKind.Title() != "":
-		return r.StoredKind
-	case r.isObservation() || r.Title == "observe":
-		return KindObserve
-	case r.onlyCompares():
-		return KindRestored
-	case r.Runbook != nil && r.Runbook.People, r.Backup == nil && strings.Contains(r.Title, " recovered by people"):
-		return KindGameDay
-	case r.Runbook != nil, r.Backup == nil && strings.Contains(r.Title, " recovered by "):
-		return KindRunbook
-	case r.Backup != nil, strings.HasPrefix(r.Title, "backup "), strings.HasPrefix(r.Title, "snapshot of "):
-		return KindCheck
-	case r.Spec.Fault != "" || r.Title == "rehearse":
-		return KindRehearsal
-	}
-	return KindCheck // the title of a check that did not start is the backup's path
 }

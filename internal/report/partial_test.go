@@ -22,7 +22,8 @@ func TestPartialRecoveryDoesNotPass(t *testing.T) {
 	allowed := 100 * time.Hour
 	other.Backup.Against = &Difference{Other: true}
 	other.Phases = []Phase{{Name: PhaseTake, StartedAt: begin()}}
-	other.Backup.Heartbeat = begin().Add(-time.Hour)
+	other.Backup.AgeSince = begin().Add(-time.Hour)
+	other.Backup.AgeSource = ageFromHeartbeat
 	if got := other.Result(); got != NoVerdict {
 		t.Errorf("backup of a different cluster: got %s, want %v", got, NoVerdict)
 	}

@@ -5,7 +5,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
@@ -17,41 +16,11 @@ type fact struct {
 	IsDigest bool
 }
 
-// startedAt returns the start of the drill, or the zero time if it is unknown. Earlier releases stored only the times of the phases.
-func (r Report) startedAt() time.Time {
-	var firstPhase time.Time
-	if len(r.Phases) > 0 {
-		firstPhase = r.Phases[0].StartedAt
-	}
-	return cmp.Or(r.Execution.StartedAt, firstPhase, r.RTO.SignalAt)
-}
-
-// startedAt returns the start of the drill. For an older drill that failed before its first phase, only the event log has it.
-func (p Page) startedAt() time.Time {
-	if p.Report.Execution.StartedAt.IsZero() && len(p.Events) > 0 {
-		return p.Events[0].At
-	}
-	return p.Report.startedAt()
-}
-
-// databaseDigest returns the SHA-256 of the backup's database, or "" if there is none. Earlier releases did not store Digests.
-func (r Report) databaseDigest() string {
-	switch {
-	case r.Digests.Database != "":
-		return r.Digests.Database
-	case r.Backup != nil:
-		return r.Backup.SHA256
-	case r.Plan != nil:
-		return r.Plan.SourceSHA256
-	}
-	return ""
-}
-
 // record returns the facts that identify the run for an audit. It omits those that the run did not store.
 func (p Page) record() []fact {
 	r := p.Report
 	facts := slices.Concat([]fact{
-		{Label: "date", Value: FormatTime(p.startedAt())},
+		{Label: "date", Value: FormatTime(r.Execution.StartedAt)},
 		{Label: "host", Value: r.Execution.Host},
 		{Label: "user", Value: r.Execution.User},
 		{Label: "etcd-drill version", Value: r.ToolVersion},
@@ -93,7 +62,7 @@ func (r Report) scopeLines() []string {
 
 // usedTestCluster reports whether the drill ran a cluster of its own, as opposed to none or the user's.
 func (r Report) usedTestCluster() bool {
-	if kind := KindOf(r); kind == KindObserve || kind == KindRestored || r.Rebuilt {
+	if r.Kind == KindObserve || r.Kind == KindRestored || r.Rebuilt {
 		return false
 	}
 	_, started := r.phase(PhaseStart)
@@ -143,7 +112,7 @@ func (r Report) versionFacts() []fact {
 
 func (r Report) digestFacts() []fact {
 	const label = "backup SHA-256"
-	database := r.databaseDigest()
+	database := r.Digests.Database
 	switch {
 	case r.Digests.File != "":
 		return []fact{
@@ -165,4 +134,4 @@ func (r Report) digestFacts() []fact {
 }
 
 // hasExecution reports whether the report comes from a release that stores Execution and Digests.
-func (r Report) hasExecution() bool { return !r.Execution.StartedAt.IsZero() }
+func (r Report) hasExecution() bool { return r.Execution.User != "" }

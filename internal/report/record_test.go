@@ -41,11 +41,11 @@ func TestRecordShowsWhatTheRunStored(t *testing.T) {
 			},
 		},
 		"observe": {
-			Page{Report: Report{StoredKind: KindObserve, Phases: []Phase{{Name: PhaseStart, StartedAt: at}}}},
+			Page{Report: Report{Kind: KindObserve, Phases: []Phase{{Name: PhaseStart, StartedAt: at}}}},
 			[]string{date, "targets=none set"},
 		},
 		"check --restored": {
-			Page{Report: Report{StoredKind: KindRestored, Phases: []Phase{{StartedAt: at}}, Identity: Identity{NewCluster: 1}}},
+			Page{Report: Report{Kind: KindRestored, Phases: []Phase{{StartedAt: at}}, Identity: Identity{NewCluster: 1}}},
 			[]string{date, "targets=none set"},
 		},
 		"earlier release, rehearsal": {
@@ -53,11 +53,12 @@ func TestRecordShowsWhatTheRunStored(t *testing.T) {
 			[]string{date, "targets=none set", "backup SHA-256=aa"},
 		},
 		"earlier release, corrupt backup": {
-			Page{Report: Report{Backup: &Backup{SHA256: "aa", Packing: []string{"gz"}}}, Events: []LogLine{{At: at}}},
-			[]string{date, "backup SHA-256 (extracted database)=aa"},
+			Page{Report: Report{Backup: &Backup{SHA256: "aa", Packing: []string{"gz"}}}},
+			[]string{"backup SHA-256 (extracted database)=aa"},
 		},
 		"earlier release, nothing stored": {},
 	} {
+		c.page.Report = Completed(c.page.Report)
 		if got := mapSlice(c.page.record(), func(f fact) string { return f.Label + "=" + f.Value }); !slices.Equal(got, c.want) {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}

@@ -11,7 +11,8 @@ import (
 func TestAgeOfARestoredBackupIsNotALoss(t *testing.T) {
 	r := Report{Backup: &Backup{ComparedOnly: true}, Plan: &Plan{}, Verdict: verify.Verdict{Outcome: verify.Intact}}
 	r.Phases = []Phase{{StartedAt: time.Now()}}
-	r.Backup.Heartbeat = time.Now().Add(-time.Hour)
+	r.Backup.AgeSince = time.Now().Add(-time.Hour)
+	r.Backup.AgeSource = ageFromHeartbeat
 	if a := r.lossAnswer(); a.Short != "UNKNOWN" || len(a.More) != 1 {
 		t.Errorf("got %+v, want an unknown loss and a line with the age", a)
 	}

@@ -15,6 +15,7 @@ import (
 
 // asScenario turns a drill into a run of the scenario "Site lost" from the given file.
 func asScenario(r report.Report, file string, recovery time.Duration) report.Report {
+	r = report.Completed(r)
 	r.Title = "Site lost"
 	if r.Result() != report.Passed {
 		r.Title += report.TitleNotCompleted

@@ -11,7 +11,7 @@ func PassedWithoutRestore(r Report) bool { return r.Result() == Passed && r.cont
 
 // lacksRestore reports whether the drill passed without the restore that it was meant to test. That deserves a warning, which a drill does
 // not if the user has chosen a recovery without a restore.
-func (r Report) lacksRestore() bool { return PassedWithoutRestore(r) && KindOf(r).testsRestore() }
+func (r Report) lacksRestore() bool { return PassedWithoutRestore(r) && r.Kind.testsRestore() }
 
 // testsRestore reports whether a restore is the subject of every run of the kind. In a rehearsal, the user selects the recovery.
 func (k Kind) testsRestore() bool { return k != KindRehearsal }

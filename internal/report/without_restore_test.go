@@ -22,6 +22,7 @@ func restartedDrill() report.Report {
 // allForms returns every form in which the report is published, by name.
 func allForms(t *testing.T, r report.Report) map[string]string {
 	t.Helper()
+	r = report.Completed(r)
 	summary := report.NewSummary([]report.Report{r}, 0, report.Leftovers{})
 	history := report.NewHistory(".drill", 0, []report.RunSummary{report.SummaryOf(r)})
 	forms := map[string]string{}

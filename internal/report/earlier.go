@@ -1,0 +1,73 @@
+package report
+
+import (
+	"cmp"
+	"strings"
+	"time"
+)
+
+// Completed returns a stored report with the kind, start, digest and age that earlier releases did not store. Call it once, after reading
+// the report, so that no other code has to derive them.
+func Completed(r Report) Report {
+	r.Kind = derivedKind(r)
+	if len(r.Phases) > 0 {
+		r.Execution.StartedAt = cmp.Or(r.Execution.StartedAt, r.Phases[0].StartedAt)
+	}
+	r.Execution.StartedAt = cmp.Or(r.Execution.StartedAt, r.RTO.SignalAt)
+	switch {
+	case r.Backup != nil:
+		r.Digests.Database = cmp.Or(r.Digests.Database, r.Backup.SHA256)
+	case r.Plan != nil:
+		r.Digests.Database = cmp.Or(r.Digests.Database, r.Plan.SourceSHA256)
+	}
+	if r.Backup != nil && r.Backup.AgeSource == "" {
+		backup := *r.Backup
+		backup.AgeSince, backup.AgeSource = earlierAgeBasis(backup)
+		r.Backup = &backup
+	}
+	return r
+}
+
+// derivedKind returns the stored kind. Without one, it derives the kind from the report's sections or, if the run ended before it had any,
+// from its title.
+func derivedKind(r Report) Kind {
+	switch {
+	case r.Job != nil:
+		return KindBackup
+	case r.Kind.Title() != "":
+		return r.Kind
+	case r.isObservation() || r.Title == "observe":
+		return KindObserve
+	case r.onlyCompares():
+		return KindRestored
+	case r.Runbook != nil && r.Runbook.People, r.Backup == nil && strings.Contains(r.Title, " recovered by people"):
+		return KindGameDay
+	case r.Runbook != nil, r.Backup == nil && strings.Contains(r.Title, " recovered by "):
+		return KindRunbook
+	case r.Backup != nil, strings.HasPrefix(r.Title, "backup "), strings.HasPrefix(r.Title, "snapshot of "):
+		return KindCheck
+	case r.Spec.Fault != "" || r.Title == "rehearse":
+		return KindRehearsal
+	}
+	return KindCheck // the title of a check that did not start is the backup's path
+}
+
+// earlierAgeBasis returns the time from which earlier releases measured a backup's age, and its source, so that a stored run keeps its
+// age. The source is empty if there is no such time.
+func earlierAgeBasis(b Backup) (since time.Time, source string) {
+	const firstYear = 2015 // an earlier time, such as the Unix epoch, is a placeholder for an unknown time
+	saved := cmp.Or(b.Saved, b.Modified)
+	switch {
+	case b.Canary != "" && !b.Heartbeat.IsZero():
+		return b.Heartbeat, ageFromCanary
+	case b.Canary != "" || b.Taken != nil: // only the canary key can date these
+		return time.Time{}, ""
+	case !b.Heartbeat.IsZero():
+		return b.Heartbeat, ageFromHeartbeat
+	case saved.Year() < firstYear:
+		return time.Time{}, ""
+	case saved.Equal(b.Modified):
+		return saved, ageFromModified
+	}
+	return saved, ageFromName
+}
