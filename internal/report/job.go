@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/etcd-drill/etcd-drill/internal/sys/problem"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
@@ -27,7 +28,8 @@ type Job struct {
 	// Split is set if a member runs as a separate cluster.
 	Split bool `json:"split,omitempty"`
 	// Failure is the error of a step other than the verification.
-	Failure string `json:"failure,omitempty"`
+	Failure      string        `json:"failure,omitempty"`
+	FailureParts problem.Parts `json:"failureParts,omitzero"`
 }
 
 // failedJobLabel replaces NO VERDICT for a backup job with a Failure, whose snapshot may well have a verdict.
@@ -74,7 +76,7 @@ func (j *Job) answer() answer {
 	switch {
 	case j.Failure != "":
 		a.Short = "NO"
-		a.Text = j.problem()
+		a = a.saying(j.Failure, j.FailureParts)
 	case j.File == "":
 		a.Short = "NO"
 		a.Class = NoVerdict

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"flag"
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -15,6 +16,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/sys/problem"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
@@ -198,13 +200,13 @@ func TestWriteErrors(t *testing.T) {
 }
 
 func TestEveryFailureStartsWithTheProblemAndANextStep(t *testing.T) {
-	aborted := abortedDrill()
-	aborted.Failure = "recover: boot restored cluster: wait for a leader: timed out"
+	notServing := problem.Headline(errors.New("the cluster is not serving"), errors.New("wait for a leader: timed out"))
+	aborted := report.WithFailure(abortedDrill(), fmt.Errorf("recover: %w", notServing))
 	for want, r := range map[string]report.Report{
-		"acknowledged, but not there":    damagedDrill(),
-		"  wait for a leader: timed out": aborted,
-		"RPO MISSED":                     report.Hold(lossyDrill(), goals(time.Minute, 0, 1000)),
-		"RTO not measured":               report.Hold(unmeasuredDrill(), goals(time.Minute, 0, 0)),
+		"acknowledged, but not there":  damagedDrill(),
+		"  the cluster is not serving": aborted,
+		"RPO MISSED":                   report.Hold(lossyDrill(), goals(time.Minute, 0, 1000)),
+		"RTO not measured":             report.Hold(unmeasuredDrill(), goals(time.Minute, 0, 0)),
 	} {
 		lines := strings.Split(text(t, r, report.Style{}), "\n")
 		if !strings.Contains(lines[2], want) || !strings.Contains(strings.Join(lines[3:8], "\n"), " Next: ") {
@@ -212,7 +214,7 @@ func TestEveryFailureStartsWithTheProblemAndANextStep(t *testing.T) {
 		}
 	}
 	page := render(t, func(w io.Writer) error { return report.WriteHTML(w, report.Page{Report: aborted}) })
-	if !strings.Contains(page, aborted.Failure) {
+	if !strings.Contains(page, "<p>recover: wait for a leader: timed out</p>") {
 		t.Error("the HTML report lacks the chain of causes")
 	}
 }

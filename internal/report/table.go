@@ -14,8 +14,9 @@ func Aligned(rows [][]string) []string {
 	var text strings.Builder
 	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
 	separators := strings.NewReplacer("\n", `\n`, "\t", `\t`, "\v", `\v`, "\f", `\f`)
+	escape := func(cell string) string { return withoutNextLabel(separators.Replace(cell)) }
 	for _, row := range rows {
-		fmt.Fprintln(table, strings.Join(mapSlice(row, separators.Replace), "\t")) //nolint:errcheck // writes to a strings.Builder cannot fail
+		fmt.Fprintln(table, strings.Join(mapSlice(row, escape), "\t")) //nolint:errcheck // writes to a strings.Builder cannot fail
 	}
 	table.Flush() //nolint:errcheck // writes to a strings.Builder cannot fail
 	return strings.FieldsFunc(text.String(), func(r rune) bool { return r == '\n' })
@@ -39,12 +40,12 @@ func Table(rows [][]string, width int) []string {
 				lines = append(lines, "  "+row[last])
 			}
 		}
-		return lines
+		return mapSlice(lines, withoutNextLabel)
 	}
 	for _, row := range rows[1:] {
 		lines = append(lines, labeledRow(header, row, width)...)
 	}
-	return lines
+	return mapSlice(lines, withoutNextLabel)
 }
 
 func fits(lines []string, width int) bool {

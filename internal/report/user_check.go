@@ -1,10 +1,6 @@
 package report
 
-import (
-	"strings"
-
-	"github.com/etcd-drill/etcd-drill/internal/verify"
-)
+import "github.com/etcd-drill/etcd-drill/internal/verify"
 
 // OwnCheck is the result of a user-supplied check: a --verify script or a Go function.
 type OwnCheck struct {
@@ -34,7 +30,7 @@ func (c *OwnCheck) answer() answer {
 		Short:    "YES",
 		Text:     "the check passed",
 		Class:    c.result(),
-		More:     mapSlice(c.Output, strings.TrimSpace),
+		More:     quotedLines(c.Output),
 	}
 	switch a.Class {
 	case Failed:

@@ -70,8 +70,7 @@ type Afterwards struct{ Verdict }
 // With returns the recovery's verdict combined with the verdict of the crash test.
 func (v Verdict) With(after Afterwards) Verdict {
 	for _, f := range after.Findings {
-		f.Text = "in the crash test after the recovery: " + f.Text
-		v.Findings = append(v.Findings, f)
+		v.Findings = append(v.Findings, f.Around("in the crash test after the recovery: ", ""))
 	}
 	v.Findings = v.Findings[:min(len(v.Findings), MaxFindings)]
 	v.FindingCount += after.FindingCount

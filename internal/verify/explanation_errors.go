@@ -133,6 +133,7 @@ func (e *Explanation) afterExit(r ExternalRecovery) *Explanation {
 	}
 	extended := *e
 	extended.Text = r.describeExit() + "; " + e.Text
+	extended.Parts = e.Parts.Around(r.describeExit()+"; ", "")
 	switch {
 	case isCause && e.Is(ConditionOldData): // a second mistake, which the failed command does not explain
 		extended.Next = r.exitRemedy() + " " + e.Next

@@ -3,6 +3,7 @@ package intake
 import (
 	"errors"
 
+	"github.com/etcd-drill/etcd-drill/internal/sys/problem"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
@@ -22,6 +23,13 @@ type escapedError struct{ err error }
 // Error implements error.
 func (e escapedError) Error() string { return shell.Escape(e.err.Error()) }
 
+// Parts returns the escaped parts. The remedies quote any names themselves, and keep their lines.
+func (e escapedError) Parts() problem.Parts {
+	parts := problem.Of(problem.Rewrite(e.err, shell.Escape))
+	parts.Next = problem.Of(e.err).Next
+	return parts
+}
+
 // Unwrap returns the original error.
 func (e escapedError) Unwrap() error { return e.err }
 
@@ -34,6 +42,7 @@ func escapeError(err error) error {
 	if errors.As(err, &sourceErr) {
 		sourceErr.Path = DisplayName(sourceErr.Path)
 		sourceErr.Why = shell.Escape(sourceErr.Why)
+		sourceErr.Remedy = shell.Escape(sourceErr.Remedy)
 		if sourceErr.Cause != nil {
 			sourceErr.Cause = escapedError{err: sourceErr.Cause}
 		}

@@ -146,9 +146,9 @@ func (u *unpacker) foreignFileError(name string, head []byte) error {
 	f := formatOf(head)
 	switch {
 	case f != nil && f.mayContainBackup:
-		return u.refuse("%s; %s", f.description, u.remedy(f))
+		return u.refuse(f.description, u.remedy(f))
 	case f != nil:
-		return noBackupError{error: u.refuse("%s; %s", f.description, f.remedy)}
+		return noBackupError{error: u.refuse(f.description, f.remedy)}
 	case hasOnlyZeros(name):
 		return u.fault(recovery.ErrEmpty, "it contains only zeros", nil)
 	}
@@ -156,10 +156,11 @@ func (u *unpacker) foreignFileError(name string, head []byte) error {
 		return u.fault(recovery.ErrNotBolt, "the member's database is damaged, but `etcd-drill replay` may recover its data from the WAL", nil)
 	}
 	content := http.DetectContentType(head)
+	var remedy string
 	if content == "application/octet-stream" {
-		content += "; if it is encrypted or compressed, decrypt or extract it first"
+		remedy = "if it is encrypted or compressed, decrypt or extract it first"
 	}
-	return noBackupError{error: u.refuse("not an etcd backup: its content looks like %s", content)}
+	return noBackupError{error: u.refuse("not an etcd backup: its content looks like "+content, remedy)}
 }
 
 // remedy returns instructions for opening the current file. They include no command for a file inside an archive, which has no path.

@@ -29,15 +29,15 @@ func (u *unpacker) operand() string {
 	return recovery.QuotePath(u.displayPath())
 }
 
-// splitProblem completes the sentence "FILE is ..." for a part of a split file.
-func (u *unpacker) splitProblem(s *splitFile) string {
+// splitProblem completes the sentence "FILE is ..." for a part of a split file, and returns the remedy.
+func (u *unpacker) splitProblem(s *splitFile) (what, remedy string) {
 	switch {
 	case u.inArchive():
-		return "part of a split file. Extract the archive, then join the parts"
+		return "part of a split file", "Extract the archive, then join the parts"
 	case s.incomplete:
-		return "either truncated or part of an incomplete split file. Put all parts in one directory, then run the command again"
+		return "either truncated or part of an incomplete split file", "Put all parts in one directory, then run the command again"
 	}
-	return "part of a split file. Join the parts first: " + u.pipeCommand("cat "+s.operands())
+	return "part of a split file", "Join the parts first: " + u.pipeCommand("cat "+s.operands())
 }
 
 // operands returns the parts as shell words, in order.

@@ -24,7 +24,9 @@ func (e *ExitError) Error() string {
 }
 
 // Parts marks the output.
-func (e *ExitError) Parts() problem.Parts { return problem.Parts{Output: e.Output} }
+func (e *ExitError) Parts() problem.Parts {
+	return problem.Parts{Problem: fmt.Sprintf("%s exited with code %d", e.Process, e.Code), Output: e.Output}
+}
 
 // killedCode is the exit code that shells and container engines report after SIGKILL.
 const killedCode = 128 + 9

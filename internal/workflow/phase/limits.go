@@ -9,6 +9,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/act/readiness"
 	"github.com/etcd-drill/etcd-drill/internal/etcd/exitcause"
+	"github.com/etcd-drill/etcd-drill/internal/sys/problem"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
@@ -23,11 +24,11 @@ func attributeToLimit(err error, exited []harness.Ending) error {
 	limit := exitcause.Limit(exited[i].Log)
 	switch {
 	case errors.Is(err, readiness.ErrNotServing):
-		return fmt.Errorf("%w: %s", LimitError(exited[i].Member, limit), err.Error()) // %s drops ErrNotServing from the chain
+		return problem.Headline(LimitError(exited[i].Member, limit), problem.New(err.Error(), problem.Of(err))) // drops ErrNotServing
 	case strings.Contains(err.Error(), limit):
 		return err
 	}
-	return fmt.Errorf("%w: %w", LimitError(exited[i].Member, limit), err)
+	return problem.Headline(LimitError(exited[i].Member, limit), err)
 }
 
 // LimitError returns the error for a script or a member that ran into a resource limit, or nil if limit is empty.

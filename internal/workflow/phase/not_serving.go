@@ -11,6 +11,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/act/readiness"
+	"github.com/etcd-drill/etcd-drill/internal/sys/problem"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
@@ -28,6 +29,7 @@ func (r Recovery) notServingIncident(ctx context.Context, reason error, quota in
 	case errors.As(reason, &foreign):
 		finding.Kind, observed = r.describeClusterID(foreign)
 		finding.Text = observed
+		finding.Parts = problem.Parts{}
 	case errors.Is(reason, recovery.ErrNotRestored):
 		observed = "nothing was restored: " + recovery.ErrNotRestored.Error()
 	case errors.Is(reason, recovery.ErrPanicked):

@@ -47,11 +47,11 @@ func (s *State) RecordIncidents(ctx context.Context, err error, verifyData Verif
 	}
 	var different *collect.DatabasesDifferError
 	if errors.As(err, &different) {
-		err = s.Record(verify.Incident{Kind: verify.IncidentDatabasesDiffer, Text: different.Error()})
+		err = s.Record(verify.ErrorIncident(verify.IncidentDatabasesDiffer, different))
 	}
 	var brokenSave *brokenSaveError
 	if errors.As(err, &brokenSave) {
-		err = s.Conclude(verify.Incident{Kind: verify.IncidentBackupFailed, Text: brokenSave.Error()})
+		err = s.Conclude(verify.ErrorIncident(verify.IncidentBackupFailed, brokenSave))
 	}
 	// A survivor that misbehaved during the outage may be the reason why the run could not continue.
 	outage := s.Recovery.Outage
