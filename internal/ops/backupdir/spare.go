@@ -21,9 +21,7 @@ type Spare struct {
 	OtherClusters Files
 }
 
-// Spare lists the files that the backup command has written, except for those that may be the only ones with the source's data. These are
-// the newest verified backup, or else the newest unverified snapshot, and the files from before a drop in keys. The same applies to every
-// source with the same cluster ID.
+// Spare lists the files that the backup command has written, except for those that may be the only ones with the source's data.
 func (d *Dir) Spare(source Source) (spare Spare, err error) {
 	backups, err := d.records(verified)
 	if err != nil {
@@ -33,21 +31,7 @@ func (d *Dir) Spare(source Source) (spare Spare, err error) {
 	if err != nil {
 		return spare, err
 	}
-	isNeeded := map[string]bool{}
-	seen := map[Source]bool{}
-	for _, newest := range slices.Concat(backups, snapshots) {
-		if newest.Source.Cluster != source.Cluster || seen[newest.Source] {
-			continue
-		}
-		seen[newest.Source] = true
-		isNeeded[newest.path] = true
-		for _, list := range []records{backups.of(newest.Source), d.withKeyCounts(snapshots.of(newest.Source))} {
-			for i, r := range list { // without a retention policy, no drop has been marked
-				precedesDrop := r.KeysAfter != nil || i > 0 && r.dropsTo(list[i-1])
-				isNeeded[r.path] = isNeeded[r.path] || precedesDrop
-			}
-		}
-	}
+	isNeeded := d.neededFiles(source, backups, snapshots)
 	entries, err := os.ReadDir(d.path)
 	for _, entry := range entries {
 		path := filepath.Join(d.path, entry.Name())
@@ -70,4 +54,25 @@ func (d *Dir) Spare(source Source) (spare Spare, err error) {
 		group.Bytes += uint64(info.Size())
 	}
 	return spare, err
+}
+
+// neededFiles reports, by path, whether a file may be the only one with the source's data. These are the newest verified backup, or else
+// the newest unverified snapshot, and the files from before a drop in keys. The same applies to every source with the same cluster ID.
+func (d *Dir) neededFiles(source Source, backups, snapshots records) map[string]bool {
+	isNeeded := map[string]bool{}
+	seen := map[Source]bool{}
+	for _, newest := range slices.Concat(backups, snapshots) {
+		if newest.Source.Cluster != source.Cluster || seen[newest.Source] {
+			continue
+		}
+		seen[newest.Source] = true
+		isNeeded[newest.path] = true
+		for _, list := range []records{backups.of(newest.Source), d.withKeyCounts(snapshots.of(newest.Source))} {
+			for i, r := range list { // without a retention policy, no drop has been marked
+				precedesDrop := r.KeysAfter != nil || i > 0 && r.dropsTo(list[i-1])
+				isNeeded[r.path] = isNeeded[r.path] || precedesDrop
+			}
+		}
+	}
+	return isNeeded
 }
