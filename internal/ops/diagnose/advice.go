@@ -33,28 +33,7 @@ func Decide(f Facts) Diagnosis {
 	if len(c.members) == 0 {
 		d.Quorum = slices.ContainsFunc(c.URLs, func(url string) bool { return c.Responses[url].Quorum })
 	}
-	d.Summary, d.Steps = map[Condition]func() (string, []Step){
-		Healthy:           c.healthy,
-		Unknown:           c.unknown,
-		Degraded:          c.bringBack,
-		MembersDown:       c.bringBack,
-		MemberLost:        c.replace,
-		MemberNotStarted:  c.startNew,
-		QuorumLost:        c.recoverCluster,
-		NoDatabase:        c.recoverCluster,
-		Certificates:      c.fixCertificates,
-		Partition:         c.fixNetwork,
-		Stalled:           c.findStall,
-		Inconsistent:      c.compareMembers,
-		Split:             c.endSplit,
-		NoSpaceAlarm:      c.reclaimSpace,
-		CorruptAlarm:      c.disarm,
-		DiskFull:          c.freeDisk,
-		DiskError:         c.fixDisk,
-		BadSettings:       c.fixSettings,
-		UnfinishedRestore: c.finishRestore,
-		MemberJoining:     c.finishJoin,
-	}[d.Condition]()
+	d.Summary, d.Steps = c.advise(d.Condition)
 	if slices.Contains([]Condition{Degraded, MembersDown, MemberNotStarted, QuorumLost, NoDatabase, Partition, Unknown}, d.Condition) {
 		d.Steps = append(c.stopImpostors(), d.Steps...)
 	}
@@ -66,6 +45,50 @@ func Decide(f Facts) Diagnosis {
 			"data. First save a snapshot from it.", shell.Path(f.Host.DataDir)))
 	}
 	return d
+}
+
+// advise returns the summary and the main steps for a condition. A condition without advice is only named.
+func (c cluster) advise(condition Condition) (string, []Step) {
+	switch condition {
+	case Healthy:
+		return c.healthy()
+	case Unknown:
+		return c.unknown()
+	case Degraded, MembersDown:
+		return c.bringBack()
+	case MemberLost:
+		return c.replace()
+	case MemberNotStarted:
+		return c.startNew()
+	case QuorumLost, NoDatabase:
+		return c.recoverCluster()
+	case Certificates:
+		return c.fixCertificates()
+	case Partition:
+		return c.fixNetwork()
+	case Stalled:
+		return c.findStall()
+	case Inconsistent:
+		return c.compareMembers()
+	case Split:
+		return c.endSplit()
+	case NoSpaceAlarm:
+		return c.reclaimSpace()
+	case CorruptAlarm:
+		return c.disarm()
+	case DiskFull:
+		return c.freeDisk()
+	case DiskError:
+		return c.fixDisk()
+	case BadSettings:
+		return c.fixSettings()
+	case UnfinishedRestore:
+		return c.finishRestore()
+	case MemberJoining:
+		return c.finishJoin()
+	default:
+		return fmt.Sprintf("The cluster's condition is %q, for which there is no advice.", condition), nil
+	}
 }
 
 func (c cluster) healthy() (string, []Step) {
