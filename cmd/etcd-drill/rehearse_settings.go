@@ -25,7 +25,7 @@ func (r *rehearseCommand) addSettings(flags *pflag.FlagSet) {
 	markAdvanced(flags, "history", "survivors", "etcd-flag", "profile")
 }
 
-// replayEnvironment returns the variables that a replay needs, in the form that hunt.NewCommand accepts before the flags.
+// replayEnvironment returns the variables that a replay needs, as NAME=VALUE.
 func (r *rehearseCommand) replayEnvironment() []string {
 	return assertions.Environment(r.assertions, nil)
 }

@@ -19,7 +19,7 @@ type Case struct {
 
 // without returns the case without the flags that match.
 func (c Case) without(drop func(Flag) bool) Case {
-	c.Command = c.Command.without(drop)
+	c.Command.Flags = c.Command.Flags.without(drop)
 	return c
 }
 
@@ -31,7 +31,7 @@ func (c Case) key() string {
 // File returns the text of a sequence's scenario file, which has the settings that a file can have.
 func (c Case) File() string {
 	file := scenario.Scenario{Zones: c.usedZones(), Steps: c.Steps}
-	for _, f := range c.Command {
+	for _, f := range c.Command.Flags {
 		if c.isInFile(f) {
 			file.Settings = append(file.Settings, scenario.Setting{Flag: f.name(), Value: f.value()})
 		}
@@ -52,7 +52,8 @@ func (c Case) usedZones() (zones []scenario.Zone) {
 // isInFile reports whether a flag moves to the scenario file. --etcd-flag replaces all of a file's etcd flags, so those stay together.
 func (c Case) isInFile(f Flag) bool {
 	if f.name() == "etcd-flag" {
-		return !slices.ContainsFunc(c.Command, func(f Flag) bool { return f.name() == "etcd-flag" && !scenario.IsAllowedEtcdFlag(f.value()) })
+		needsCommandLine := func(f Flag) bool { return f.name() == "etcd-flag" && !scenario.IsAllowedEtcdFlag(f.value()) }
+		return !slices.ContainsFunc(c.Command.Flags, needsCommandLine)
 	}
 	return scenario.IsSetting(f.name()) && f.value() != ""
 }
@@ -65,13 +66,13 @@ func (c Case) commandFor(path string) Command {
 	isOmitted := func(f Flag) bool {
 		return c.isInFile(f) || f.name() == "timeout" && !c.IsFromFile // a hunt's --timeout is meant for a single rehearsal
 	}
-	return append(c.Command.without(isOmitted), Flag{"--scenario", path})
+	return Command{Environment: c.Command.Environment, Flags: append(c.Command.Flags.without(isOmitted), Flag{"--scenario", path})}
 }
 
 // members returns the size with which the cluster starts.
 func (c Case) members() int {
 	size := spec.DefaultSpec().Members
-	for _, f := range c.Command {
+	for _, f := range c.Command.Flags {
 		if n, err := strconv.Atoi(f.value()); err == nil && f.name() == "members" {
 			size = n
 		}

@@ -7,32 +7,32 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
-// Command is a rehearse command, as a list of flags. The first element may hold environment variables instead, as NAME=VALUE.
-type Command []Flag
+// Command is a rehearse command.
+type Command struct {
+	// Environment has the variables that the command needs, as NAME=VALUE.
+	Environment []string
+	Flags       Flags
+}
+
+// Flags is a list of flags.
+type Flags []Flag
 
 // Flag is a flag, followed by its value if it has one.
 type Flag []string
 
-// NewCommand groups the arguments of the rehearse command, which may follow environment variables.
-func NewCommand(args []string) (c Command) {
+// NewFlags groups the arguments of the rehearse command.
+func NewFlags(args []string) (flags Flags) {
 	for _, arg := range args {
-		if strings.HasPrefix(arg, "--") || len(c) == 0 {
-			c = append(c, nil)
+		if strings.HasPrefix(arg, "--") || len(flags) == 0 {
+			flags = append(flags, nil)
 		}
-		c[len(c)-1] = append(c[len(c)-1], arg)
+		flags[len(flags)-1] = append(flags[len(flags)-1], arg)
 	}
-	return c
+	return flags
 }
 
 // Args returns the arguments that follow "rehearse".
-func (c Command) Args() []string { return slices.Concat(c...)[len(c.environment()):] }
-
-func (c Command) environment() []string {
-	if len(c) == 0 || strings.HasPrefix(c[0][0], "--") {
-		return nil
-	}
-	return c[0]
-}
+func (c Command) Args() []string { return slices.Concat(c.Flags...) }
 
 // String returns the command for a shell.
 func (c Command) String() string { return c.after("") }
@@ -40,20 +40,20 @@ func (c Command) String() string { return c.after("") }
 // after returns the command for a shell, with a prefix such as "exec " between the environment variables and the binary.
 func (c Command) after(prefix string) string {
 	var assignments strings.Builder
-	for _, variable := range c.environment() {
+	for _, variable := range c.Environment {
 		name, value, _ := strings.Cut(variable, "=")
 		assignments.WriteString(name + "=" + shell.Quote(value) + " ")
 	}
 	return assignments.String() + prefix + "etcd-drill rehearse " + shell.Join(c.Args()...)
 }
 
-func (c Command) without(drop func(Flag) bool) Command {
-	return slices.DeleteFunc(slices.Clone(c), drop)
+func (flags Flags) without(drop func(Flag) bool) Flags {
+	return slices.DeleteFunc(slices.Clone(flags), drop)
 }
 
 // has reports whether a flag has the value, as a whole or as an element of a comma-separated list.
-func (c Command) has(name, value string) bool {
-	return slices.ContainsFunc(c, func(f Flag) bool {
+func (flags Flags) has(name, value string) bool {
+	return slices.ContainsFunc(flags, func(f Flag) bool {
 		return f.name() == name && (f.value() == value || slices.Contains(strings.Split(f.value(), ","), value))
 	})
 }

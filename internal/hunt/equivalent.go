@@ -13,16 +13,16 @@ import (
 // equivalents returns the commands that a known finding's flags are compared with. For a sequence, each combination of an injected fault
 // and a size of the cluster has one. It has that fault's flags, a removal only if the cluster had that size before it, and the flags that
 // correspond to any of the other steps that ran. A flag can therefore have several values.
-func (r Rehearsal) equivalents() []Command {
+func (r Rehearsal) equivalents() []Flags {
 	if r.Steps == nil {
-		return []Command{r.Command}
+		return []Flags{r.Command.Flags}
 	}
-	t := translation{shared: r.Command.without(func(f Flag) bool { return f.name() == "members" })}
+	t := translation{shared: r.Command.Flags.without(func(f Flag) bool { return f.name() == "members" })}
 	t.resize(r.members())
 	for _, step := range r.upToFinding().Steps {
 		t.translate(step)
 	}
-	var commands []Command
+	var commands []Flags
 	for _, size := range t.sizes {
 		commands = append(commands, slices.Concat(t.shared, size))
 		for _, flags := range t.faults {
@@ -34,9 +34,9 @@ func (r Rehearsal) equivalents() []Command {
 
 // translation converts steps to the flags of a rehearsal that does the same.
 type translation struct {
-	shared Command
-	faults []Command
-	sizes  []Command // the last one is the current size
+	shared Flags
+	faults []Flags
+	sizes  []Flags // the last one is the current size
 
 	size        int
 	isFaulty    bool              // a fault is in effect
@@ -97,7 +97,7 @@ func episodeOf(step scenario.Step) string {
 
 func (t *translation) resize(size int) {
 	t.size = size
-	t.sizes = append(t.sizes, Command{{"--members", strconv.Itoa(size)}})
+	t.sizes = append(t.sizes, Flags{{"--members", strconv.Itoa(size)}})
 }
 
 func (t *translation) addFault(step scenario.Step) {
@@ -109,7 +109,7 @@ func (t *translation) addFault(step scenario.Step) {
 			targets = append(targets, string(faults.Leader))
 		}
 	}
-	flags := Command{{"--fault", step.Keyword()}, {"--during", step.During}}
+	flags := Flags{{"--fault", step.Keyword()}, {"--during", step.During}}
 	for _, target := range targets {
 		flags = append(flags, Flag{"--lose", target})
 	}

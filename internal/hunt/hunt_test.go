@@ -37,7 +37,7 @@ func failed(t *testing.T, args string, findings ...verify.Finding) Rehearsal {
 	for i := range findings {
 		findings[i].Outcome = verify.Damaged
 	}
-	return Rehearsal{Number: 1, Case: Case{Command: NewCommand(strings.Fields(args))}, Report: report.Report{
+	return Rehearsal{Number: 1, Case: Case{Command: Command{Flags: NewFlags(strings.Fields(args))}}, Report: report.Report{
 		Folder:  t.TempDir(),
 		Runtime: report.Runtime{EtcdVersion: "3.7.5"},
 		Verdict: verify.Verdict{Outcome: verify.Damaged, Findings: findings, FindingCount: len(findings)},
@@ -191,7 +191,8 @@ func TestIssueHasTheFullStack(t *testing.T) {
 }
 
 func TestReplayKeepsTheEnvironment(t *testing.T) {
-	r := failed(t, "ETCD_VERIFY=all --seed 1", verify.Finding{Kind: verify.Lost})
+	r := failed(t, "--seed 1", verify.Finding{Kind: verify.Lost})
+	r.Command.Environment = []string{"ETCD_VERIFY=all"}
 	h := New(nil)
 	add(t, h, r)
 	if got := r.Command.Args(); !slices.Equal(got, []string{"--seed", "1"}) {

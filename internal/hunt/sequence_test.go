@@ -113,7 +113,7 @@ func (s *sequenceReplayer) Replay(_ context.Context, c Case) ([]Failure, error) 
 		}
 	}
 	isLucky := s.runs%2 == 0 || slices.ContainsFunc(c.Steps, func(step scenario.Step) bool { return step.String() == s.flakyWithout })
-	if len(missing) > 0 || !isLucky || !c.Command.has("auth", "true") {
+	if len(missing) > 0 || !isLucky || !c.Command.Flags.has("auth", "true") {
 		return nil, nil
 	}
 	return []Failure{{Kind: verify.Diverged}}, nil

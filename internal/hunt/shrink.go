@@ -131,13 +131,13 @@ func (s *shrinker) reduce(ctx context.Context) {
 
 // tryDefaultProfile tests whether a finding that needs its profile only needs the clients that come with every profile.
 func (s *shrinker) tryDefaultProfile(ctx context.Context) {
-	i := slices.IndexFunc(s.shortest.Command, func(f Flag) bool { return f.name() == "profile" && f.value() != profile.Default })
+	i := slices.IndexFunc(s.shortest.Command.Flags, func(f Flag) bool { return f.name() == "profile" && f.value() != profile.Default })
 	if i < 0 {
 		return
 	}
 	simpler := s.shortest
-	simpler.Command = slices.Clone(simpler.Command)
-	simpler.Command[i] = Flag{"--profile", profile.Default}
+	simpler.Command.Flags = slices.Clone(simpler.Command.Flags)
+	simpler.Command.Flags[i] = Flag{"--profile", profile.Default}
 	if s.isReliable(ctx, simpler) {
 		s.shortest = simpler
 	}
@@ -158,8 +158,8 @@ func (s *shrinker) reduceRehearsal(ctx context.Context) {
 
 // dropAll tries to drop the settings of each class, until no further one can be dropped.
 func (s *shrinker) dropAll(ctx context.Context, tries int) {
-	for length := 0; length != len(s.shortest.Command); { // dropping one setting can make another unnecessary, or valid to drop
-		length = len(s.shortest.Command)
+	for length := 0; length != len(s.shortest.Command.Flags); { // dropping one setting can make another unnecessary, or valid to drop
+		length = len(s.shortest.Command.Flags)
 		for _, class := range []int{incidental, disaster, size} {
 			s.drop(ctx, s.settings(class), tries, true)
 		}
@@ -170,7 +170,7 @@ func (s *shrinker) dropAll(ctx context.Context, tries int) {
 func (s *shrinker) drop(ctx context.Context, flags []Flag, tries int, bisect bool) {
 	shorter := s.withoutDefaults(s.without(s.shortest, flags))
 	switch {
-	case len(shorter.Command) == len(s.shortest.Command):
+	case len(shorter.Command.Flags) == len(s.shortest.Command.Flags):
 	case s.recurs(ctx, shorter, tries) && (shorter.Steps == nil || s.isReliable(ctx, shorter)):
 		s.shortest = shorter
 	case bisect && len(flags) > 1:
@@ -181,7 +181,7 @@ func (s *shrinker) drop(ctx context.Context, flags []Flag, tries int, bisect boo
 
 // settings returns the settings of a class that the shortest command still has.
 func (s *shrinker) settings(class int) []Flag {
-	return s.shortest.Command.without(func(f Flag) bool { return !s.IsSetting(f.name()) || classOf(f) != class })
+	return s.shortest.Command.Flags.without(func(f Flag) bool { return !s.IsSetting(f.name()) || classOf(f) != class })
 }
 
 // without returns the command without the flags, apart from those that it needs to stay valid.
@@ -199,7 +199,7 @@ func (s *shrinker) without(c Case, flags []Flag) Case {
 
 // withoutDefaults drops the settings that do not change the rehearsal, which takes no run.
 func (s *shrinker) withoutDefaults(c Case) Case {
-	for _, flag := range slices.Clone(c.Command) {
+	for _, flag := range slices.Clone(c.Command.Flags) {
 		if shorter := c.without(isAmong(flag)); s.IsSetting(flag.name()) && s.IsValid(shorter) && s.IsSame(c, shorter) {
 			c = shorter
 		}

@@ -13,14 +13,14 @@ import (
 
 // simulation is a Replayer whose runs take a minute each.
 type simulation struct {
-	fails func(c Command, run int) []Failure
+	fails func(c Flags, run int) []Failure
 	runs  int
 }
 
 func (*simulation) IsSetting(name string) bool { return name != "seed" }
 
 func (*simulation) IsValid(c Case) bool {
-	return !c.Command.has("during", "compaction") || c.Command.has("load", "heavy")
+	return !c.Command.Flags.has("during", "compaction") || c.Command.Flags.has("load", "heavy")
 }
 
 // IsSame treats --members as a setting with its default value.
@@ -38,32 +38,32 @@ func (s *simulation) Replay(ctx context.Context, c Case) ([]Failure, error) {
 		return nil, context.Cause(ctx)
 	case <-time.After(time.Minute):
 		s.runs++
-		return s.fails(c.Command, s.runs), nil
+		return s.fails(c.Command.Flags, s.runs), nil
 	}
 }
 
 func TestShrink(t *testing.T) {
 	const original = "--load heavy --fault lose-power --during compaction --auth --etcd-flag a=1 --etcd-flag b=2 --seed 7"
-	lostIf := func(condition func(Command, int) bool) func(Command, int) []Failure {
-		return func(c Command, run int) []Failure {
+	lostIf := func(condition func(Flags, int) bool) func(Flags, int) []Failure {
+		return func(c Flags, run int) []Failure {
 			if condition(c, run) {
 				return []Failure{{Kind: verify.Lost}}
 			}
 			return []Failure{{Kind: verify.Missing}}
 		}
 	}
-	needsTwo := lostIf(func(c Command, _ int) bool { return c.has("auth", "true") && c.has("etcd-flag", "b=2") })
+	needsTwo := lostIf(func(c Flags, _ int) bool { return c.has("auth", "true") && c.has("etcd-flag", "b=2") })
 	for name, c := range map[string]struct {
-		fails  func(Command, int) []Failure
+		fails  func(Flags, int) []Failure
 		budget time.Duration
 		want   report.Shrunk
 	}{
-		"no setting":   {lostIf(func(Command, int) bool { return true }), time.Hour, shrunk("--seed 7", 4, 4, true)},
+		"no setting":   {lostIf(func(Flags, int) bool { return true }), time.Hour, shrunk("--seed 7", 4, 4, true)},
 		"two settings": {needsTwo, time.Hour, shrunk("--auth --etcd-flag b=2 --seed 7", 4, 4, true)},
-		"a race":       {lostIf(func(_ Command, run int) bool { return run%2 == 0 }), time.Hour, shrunk("--seed 7", 2, 4, true)},
-		"masked":       {lostIf(func(c Command, _ int) bool { return len(c) == 1 }), time.Hour, shrunk("--seed 7", 4, 4, true)},
-		"never again":  {lostIf(func(Command, int) bool { return false }), time.Hour, shrunk(original, 0, 4, false)},
-		"time for one run": {lostIf(func(Command, int) bool { return true }), 70 * time.Second,
+		"a race":       {lostIf(func(_ Flags, run int) bool { return run%2 == 0 }), time.Hour, shrunk("--seed 7", 2, 4, true)},
+		"masked":       {lostIf(func(c Flags, _ int) bool { return len(c) == 1 }), time.Hour, shrunk("--seed 7", 4, 4, true)},
+		"never again":  {lostIf(func(Flags, int) bool { return false }), time.Hour, shrunk(original, 0, 4, false)},
+		"time for one run": {lostIf(func(Flags, int) bool { return true }), 70 * time.Second,
 			shrunk("--fault lose-power --seed 7", 1, 1, false)},
 		"too little time": {needsTwo, 330 * time.Second,
 			shrunk("--fault lose-power --auth --etcd-flag a=1 --etcd-flag b=2 --seed 7", 1, 1, false)},
@@ -81,15 +81,15 @@ func TestShrink(t *testing.T) {
 }
 
 func TestShrinkDropsTheProfileOrOnlyItsFeatures(t *testing.T) {
-	for want, isNeeded := range map[string]func(Command) bool{
-		"--seed 7":                   func(Command) bool { return true },
-		"--profile default --seed 7": func(c Command) bool { return len(c) == 2 },
-		"--profile jwt --seed 7":     func(c Command) bool { return c.has("profile", "jwt") },
+	for want, isNeeded := range map[string]func(Flags) bool{
+		"--seed 7":                   func(Flags) bool { return true },
+		"--profile default --seed 7": func(c Flags) bool { return len(c) == 2 },
+		"--profile jwt --seed 7":     func(c Flags) bool { return c.has("profile", "jwt") },
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			h := New(nil)
 			add(t, h, failed(t, "--profile jwt --seed 7", verify.Finding{Kind: verify.Lost}))
-			fails := func(c Command, _ int) []Failure {
+			fails := func(c Flags, _ int) []Failure {
 				if isNeeded(c) {
 					return []Failure{{Kind: verify.Lost}}
 				}
@@ -116,7 +116,7 @@ func TestNoVerdictCountsIfItRecursAtTheSameStep(t *testing.T) {
 			r := Rehearsal{Number: 1, Report: report.Report{Folder: t.TempDir(), Failure: "history: promote m4: timed out"}}
 			h := New(nil)
 			add(t, h, r)
-			fails := func(Command, int) []Failure { return Failures(report.Report{Failure: replayed}) }
+			fails := func(Flags, int) []Failure { return Failures(report.Report{Failure: replayed}) }
 			if err := h.Shrink(t.Context(), &simulation{fails: fails}, time.Hour); err != nil {
 				t.Fatal(err)
 			}
