@@ -1,6 +1,7 @@
 package repo_test
 
 import (
+	"encoding/json"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -25,7 +26,6 @@ func readAction(t *testing.T) (a action) {
 	return a
 }
 
-// GitHub only warns about an unknown input, so removing an input would silently change what a step does.
 func TestActionAcceptsTheDocumentedInputs(t *testing.T) {
 	a := readAction(t)
 	env := a.Runs.Steps[len(a.Runs.Steps)-1].Env
@@ -70,6 +70,30 @@ func TestActionMapsInputsToArguments(t *testing.T) {
 		}
 		if err != nil || got != c.want {
 			t.Errorf("%v\n got %s, %v\nwant %s", c.inputs, got, err, c.want)
+		}
+	}
+}
+
+// GitHub only warns about an unknown input, so the action would rehearse instead of checking the backup.
+func TestActionRefusesUnknownInputs(t *testing.T) {
+	a := readAction(t)
+	if got := a.Runs.Steps[len(a.Runs.Steps)-1].Env["ALL_INPUTS"]; got != "${{ toJSON(inputs) }}" {
+		t.Errorf("ALL_INPUTS = %q, want every input", got)
+	}
+	for extra, wantCode := range map[string]int{"source": 64, "backups": 64, "install_only": 64, "Backup": 0} {
+		inputs := map[string]string{extra: "b.db"}
+		for name := range a.Inputs {
+			inputs[name] = "text\n  \"that\": \"looks like an input\""
+		}
+		text, err := json.MarshalIndent(inputs, "", "  ") // the layout of toJSON
+		if err != nil {
+			t.Fatal(err)
+		}
+		cmd := exec.CommandContext(t.Context(), "bash", ".github/action/run.sh")
+		cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "RUNNER_TEMP=" + t.TempDir(), "ETCD_DRILL_PROGRAM=true", "ALL_INPUTS=" + string(text)}
+		out, err := cmd.CombinedOutput()
+		if cmd.ProcessState.ExitCode() != wantCode || wantCode != 0 && !strings.Contains(string(out), `no input "`+extra+`"`) {
+			t.Errorf("input %s: got %q, %v; want exit code %d", extra, out, err, wantCode)
 		}
 	}
 }
