@@ -17,9 +17,9 @@ import (
 	"go.etcd.io/etcd/server/v3/embed"
 	"go.uber.org/zap"
 
+	"github.com/etcd-drill/etcd-drill/docs/examples/recovery/deltas"
 	"github.com/etcd-drill/etcd-drill/drill/drilltest"
 	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
-	"github.com/etcd-drill/etcd-drill/internal/load/deltas"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 

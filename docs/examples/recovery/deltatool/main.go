@@ -21,7 +21,7 @@ import (
 	"go.etcd.io/etcd/server/v3/embed"
 	"go.uber.org/zap"
 
-	"github.com/etcd-drill/etcd-drill/internal/load/deltas"
+	"github.com/etcd-drill/etcd-drill/docs/examples/recovery/deltas"
 )
 
 func main() {

@@ -1,6 +1,8 @@
-// Package deltas is the core of a correct incremental backup tool, for the manual's example and for tests. It records the revisions that
-// follow a snapshot, and repeats them on a member that was restored from that snapshot. Like any tool that is based on a watch, it sees
-// neither users nor leases without keys.
+// Package deltas is part of an example in the manual of etcd-drill itself, and your tests do not need it.
+//
+// It is the core of a correct incremental backup tool, which you can copy along with deltatool. It records the revisions that follow a
+// snapshot, and repeats them on a member that was restored from that snapshot. Like any tool that is based on a watch, it sees neither
+// users nor leases without keys.
 package deltas
 
 import (
