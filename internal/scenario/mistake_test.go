@@ -37,3 +37,27 @@ func TestMistakesAreCheckedBeforeTheyRun(t *testing.T) {
 		}
 	}
 }
+
+func TestCopyDirIsAdvisedOnlyIfItIsAccepted(t *testing.T) {
+	check := func(steps ...string) error {
+		parsed, err := Parse("steps:\n- " + strings.Join(steps, "\n- "))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return parsed.Check(3)
+	}
+	const (
+		first  = "start: {members: m2, data: a, by: restore, expect: refused}"
+		second = "start: {members: m2, expect: refused}"
+	)
+	for _, fault := range []string{"stop", "kill", "wipe", "damage", "damage-log"} {
+		err := check("backup: a", fault+": m2", first, first, second)
+		if err == nil {
+			t.Fatalf("%s: a start without a directory was accepted", fault)
+		}
+		followed := check("backup: a", fault+": m2", "copy-dir: c", first, first, "start: {members: m2, data: c, expect: refused}")
+		if strings.Contains(err.Error(), "copy-dir") != (followed == nil) {
+			t.Errorf("%s: got the error %q, and with copy-dir the error %v", fault, err, followed)
+		}
+	}
+}
