@@ -131,7 +131,7 @@ var _ = Describe("an example runbook with a slip", Label("cli", "etcd"), func() 
 			"kubeadm.sh", dropLines(`mv "$data"`)),
 
 		Entry("if it does not stop the survivor", full, verify.ConditionOldData,
-			"restore.sh", replace(`kill "$pid"`, ":"), dropLines("kill -0")),
+			"restore.sh", replace(`kill -9 "$pid"`, ":"), dropLines("kill -0")),
 		Entry("if it does not rename the restored directory", full, verify.ConditionMemberDown,
 			"restore.sh", dropLines(`mv "$data.part"`)),
 		Entry("if each member gets its own token", full, verify.ConditionSeparate,

@@ -12,7 +12,12 @@ start() { # NAME FLAG...
 
 stop() { # PID
   kill "$1"
-  while kill -0 "$1" 2>/dev/null; do sleep 0.1; done
+  tries=0
+  while kill -0 "$1" 2>/dev/null; do
+    tries=$((tries + 1))
+    if [ "$tries" -eq 100 ]; then kill -9 "$1"; fi # a hanging member ignores other signals
+    sleep 0.1
+  done
 }
 
 answers() { # NAME

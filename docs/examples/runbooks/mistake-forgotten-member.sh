@@ -6,7 +6,7 @@ echo "::step::stop etcd"
 for m in $DRILL_MEMBERS; do
   eval "pid=\${DRILL_${m}_PID:-}"
   if [ -n "$pid" ]; then
-    kill "$pid"
+    kill -9 "$pid" # a hanging member ignores other signals
     while kill -0 "$pid" 2>/dev/null; do sleep 0.1; done
   fi
 done
