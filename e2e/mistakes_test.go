@@ -80,7 +80,7 @@ var _ = Describe("restore-corrupt with the user's commands", Label("etcd", "scen
 			`accepted a backup with a wrong checksum in the file "etcd.db"`),
 		Entry("passes the manual's scripts", Label("full"), example("save.sh"), example("restore-member.sh"), 0,
 			`refused a backup with a flipped bit in the file "etcd.db.gz"`),
-		Entry("fails a script that hides the error", Label("full"), savePlain, restore+" || true", 1, `accepted a backup with only half`),
+		Entry("fails a script that hides the error", Label("full"), savePlain, restore+" || true", 1, `accepted a backup with a wrong checksum`),
 		Entry("passes if the largest file is not needed", Label("full"),
 			savePlain+`; head -c 9000000 /dev/zero >"$DRILL_STORE/volume"`, restore, 0,
 			`the file "volume", so the corrupt part of that file was not needed`),

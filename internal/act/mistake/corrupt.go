@@ -30,6 +30,9 @@ type Corruption func(file *os.File, size int64, isSnapshot bool) error
 // Truncate removes the second half of a file.
 func Truncate(file *os.File, size int64, _ bool) error { return file.Truncate(size / 2) }
 
+// Empty removes a file's content.
+func Empty(file *os.File, _ int64, _ bool) error { return file.Truncate(0) }
+
 // FlipBit changes a snapshot's checksum, or the middle of a file in a different format. The middle of a snapshot can be a page's index,
 // on which etcdutl panics even with --skip-hash-check, and that would look like a refusal.
 func FlipBit(file *os.File, size int64, isSnapshot bool) error {

@@ -11,6 +11,8 @@ import (
 	"syscall"
 
 	"github.com/dustin/go-humanize"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/problem"
 )
 
 // rlimit is a resource limit that is unlimited by default, with its ulimit option.
@@ -24,6 +26,7 @@ type shortage struct {
 	// messages are the lower-case messages with which the kernel, a shell, the Go runtime or etcd report the shortage.
 	messages []string
 	cause    string
+	remedy   string // empty if the cause says what to raise, or if none is known
 	// rlimits can cause the shortage if they are set.
 	rlimits []rlimit
 	// alwaysLimited is set if every process has a limit for the resource. The cause then mentions that limit.
@@ -34,8 +37,8 @@ type shortage struct {
 // shortages returns the known shortages. etcd's own quota ("mvcc: database space exceeded") is not one of them.
 func shortages() []shortage {
 	return []shortage{
-		{messages: []string{"no space left on device"}, cause: "the disk is full", isDiskSpace: true},
-		{messages: []string{"disk quota exceeded"}, cause: "this user's disk quota was exceeded", isDiskSpace: true},
+		{messages: []string{"no space left on device"}, cause: DiskFull, remedy: freeDisk, isDiskSpace: true},
+		{messages: []string{"disk quota exceeded"}, cause: "this user's disk quota was exceeded", remedy: freeDisk, isDiskSpace: true},
 		{
 			messages:      []string{"too many open files", "file descriptor limit of etcd process is too low"},
 			cause:         "the open file limit is too low (raise ulimit -n)",
@@ -57,12 +60,31 @@ func shortages() []shortage {
 		{
 			messages: []string{"cannot allocate memory", "out of memory", "memory exhausted", "failed to reserve page summary memory"},
 			cause:    "there is not enough memory",
+			remedy:   "Free up memory or make the test smaller, and repeat the test",
 			rlimits:  []rlimit{{resource: syscall.RLIMIT_AS, option: "-v"}, {resource: syscall.RLIMIT_DATA, option: "-d"}},
 		},
 		{messages: []string{"read-only file system"}, cause: "the file system is read-only"},
 		{messages: []string{"input/output error"}, cause: "the disk has read or write errors"},
 	}
 }
+
+// DiskFull is the cause for a disk without free space.
+const DiskFull = "the disk is full"
+
+const freeDisk = "Free up disk space, and try again"
+
+// Remedy returns the next step for a cause that this package has described, or "" if there is no specific one.
+func Remedy(cause string) string {
+	for _, s := range shortages() {
+		if strings.Contains(cause, s.cause) {
+			return s.remedy
+		}
+	}
+	return ""
+}
+
+// WithRemedy adds the cause's Remedy to an error.
+func WithRemedy(err error, cause string) error { return problem.Next(err, "%s", Remedy(cause)) }
 
 const tooFewProcesses = "the process limit is too low (raise ulimit -u, or the cgroup's pids.max)"
 
@@ -132,10 +154,14 @@ func LimitInLog(path string) string {
 	return ""
 }
 
-// ExplainLimit prefixes an error with the resource limit that caused it. It returns other errors, and nil, unchanged.
+// ExplainLimit prefixes an error with the resource limit that caused it, and adds the remedy for a full disk. It returns other
+// errors, and nil, unchanged.
 func ExplainLimit(err error) error {
 	if err == nil {
 		return nil
+	}
+	if (errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)) && problem.Of(err).Next == "" {
+		return WithRemedy(err, DiskFull)
 	}
 	limit := Limit(err.Error())
 	if limit == "" || strings.Contains(err.Error(), limit) {
