@@ -23,8 +23,17 @@ func (j *judge) checkMonotonic(start int64) {
 	case j.ev.OwnCode != nil && j.ev.OwnCode.UnaskedBump:
 		j.findings.hazard(text, seen, start)
 	default:
-		j.findings.fail(CheckBump, Finding{Kind: Rewound, Revision: seen}, text, seen, start)
+		j.findings.fail(CheckBump, Finding{Kind: Rewound, Revision: seen, Do: j.smallBumpRemedy()}, text, seen, start)
 	}
+}
+
+// smallBumpRemedy returns the next step for a bump that is too small.
+func (j *judge) smallBumpRemedy() string {
+	if j.ev.OwnCode != nil && j.ev.OwnCode.Restore != "" {
+		return "Bump the revision beyond every revision that clients have seen, including those since an earlier restore. A bump that is " +
+			"taken from the clock does that; see docs/own-recovery.md. Do not remove the bump."
+	}
+	return "Restore with a larger bump, which must exceed the number of revisions that clients have seen since the backup."
 }
 
 // checkGap checks that a member rejects reads and cancels watches below the bumped revision.

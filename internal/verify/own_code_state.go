@@ -35,9 +35,10 @@ func (o *OwnCode) checkAuth(r OwnResult) error {
 		r.Unknown = cmp.Or(r.Unknown, "its changes to users and roles could not be followed")
 		return o.beyondKnown(r, closest[0].Text)
 	}
-	text := fmt.Sprintf("%s has users and roles that the old cluster never had: %s", o.data(), firstOf(textsOf(closest)))
-	return OwnCodeFailure(closest[0].Kind, text,
-		"Keep the users, their passwords, the roles and the authentication setting. A snapshot contains them.")
+	text := fmt.Sprintf("%s has users and roles that the old cluster has not had since the backup started: %s",
+		o.data(), firstOf(textsOf(closest)))
+	return OwnCodeFailure(closest[0].Kind, text, "Check that the code restores this backup and not an older one, and that it keeps "+
+		"the users, their passwords, the roles and the authentication setting.")
 }
 
 // SameAuth reports whether two states have the same users, passwords, roles and authentication setting.
@@ -173,8 +174,9 @@ func (o *OwnCode) checkAlarms(r OwnResult) error {
 		case r.Unknown != "":
 			return o.beyondKnown(r, "it has a "+alarm.Type+" alarm")
 		default:
-			return OwnCodeFailure(Stray, fmt.Sprintf("%s has a %s alarm that the old cluster never had", o.data(), alarm.Type),
-				"If your code runs etcd, give it a sufficient --quota-backend-bytes, and disarm its alarms before it exits.")
+			text := fmt.Sprintf("%s has a %s alarm that the old cluster has not had since the backup started", o.data(), alarm.Type)
+			return OwnCodeFailure(Stray, text, "Check that the code restores this backup and not an older one. If it runs etcd, give that "+
+				"a sufficient --quota-backend-bytes, and disarm its alarms before it exits.")
 		}
 	}
 	o.DroppedAlarms = nil

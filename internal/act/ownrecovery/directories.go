@@ -107,11 +107,16 @@ func checkOneCluster(code string, filled []Directory) error {
 		isEachAlone = isEachAlone && dir.Cluster == identity.ComputeClusterID([]identity.MemberID{dir.Member})
 	}
 	switch isSplit := slices.ContainsFunc(filled, func(dir Directory) bool { return dir.Cluster != filled[0].Cluster }); {
-	case isSplit && isEachAlone:
-		return verify.OwnCodeFailure(verify.Split, code+" restored each member alone, as a separate cluster of one", fillAllOrFirst)
+	case len(filled) > 1 && isEachAlone: // with etcdutl's default name and peer URL, these clusters even have the same ID
+		return verify.OwnCodeFailure(verify.Split, code+" restored each member alone, as a separate cluster of one",
+			"Pass each member's --name and --initial-advertise-peer-urls, and the --initial-cluster that the code is given, to etcdutl. "+
+				"Alternatively, restore only the first member as a cluster of one.")
 	case isSplit:
 		return verify.OwnCodeFailure(verify.Split, code+" restored the members into separate clusters: "+strings.Join(clusters, ", "),
 			"Use the same token and the same initial cluster for every member of one restore.")
+	case len(slices.Compact(slices.Sorted(slices.Values(members)))) < len(members):
+		return verify.OwnCodeFailure(verify.WrongID, code+" restored several data directories as the same member",
+			"Pass each member's own --name and --initial-advertise-peer-urls to etcdutl.")
 	case filled[0].Cluster != identity.ComputeClusterID(members):
 		text := fmt.Sprintf("%s restored %s with an initial cluster that has other members", code, english.WordSeries(names, "and"))
 		return verify.OwnCodeFailure(verify.WrongID, text, fillAllOrFirst)
