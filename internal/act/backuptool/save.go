@@ -148,7 +148,8 @@ func (r Runner) run(ctx context.Context, command string, tool harness.Tool, time
 		cause = "" // a tool in the member's container is killed when the member exits
 	}
 	if cause = cmp.Or(cause, exitcause.Limit(output.String())); cause != "" {
-		return "", fmt.Errorf("`%s` could not run because the test machine failed (%s): %w", command, cause, err)
+		err = fmt.Errorf("`%s` could not run because the test machine failed (%s): %w", command, cause, err)
+		return "", exitcause.WithRemedy(err, cause)
 	}
 	return "", &Error{Command: command, Problem: strings.TrimSuffix(exit.Error()+": "+reason, ": "), Transient: true}
 }

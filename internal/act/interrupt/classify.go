@@ -186,7 +186,7 @@ func (m *memberProcess) exitResult() (verify.Ending, error) {
 	}
 	if cause != "" {
 		err := fmt.Errorf("%s exited with code %d because of a problem with the test machine: %s", m.Name, m.code, cause)
-		return verify.Ending{}, await.Permanent(err)
+		return verify.Ending{}, await.Permanent(exitcause.WithRemedy(err, cause))
 	}
 	return verify.Ending{Kind: verify.Refused, Member: m.Name, Text: reason}, nil
 }

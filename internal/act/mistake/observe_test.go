@@ -6,6 +6,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/scenario"
+	"github.com/etcd-drill/etcd-drill/internal/sys/problem"
 )
 
 func TestAnExitIsARefusalOnlyWithEtcdsOwnReason(t *testing.T) {
@@ -38,5 +39,13 @@ func TestAnExitIsARefusalOnlyWithEtcdsOwnReason(t *testing.T) {
 		if (err != nil) != c.isError || got.Outcome != c.want || !strings.Contains(got.Text, c.text) {
 			t.Errorf("%s: got %+v and %v; want %q with %q, or an error: %t", name, got, err, c.want, c.text, c.isError)
 		}
+	}
+}
+
+func TestExitOnAFullDiskAdvisesFreeingSpace(t *testing.T) {
+	const log = `{"level":"fatal","msg":"failed to create WAL","error":"no space left on device"}` + "\n"
+	_, err := classifyExit(harness.Exit{Code: 1}, log)
+	if next := problem.Of(err).Next; !strings.Contains(next, "disk space") {
+		t.Errorf("got the error %v with the remedy %q", err, next)
 	}
 }

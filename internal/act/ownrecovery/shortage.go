@@ -20,7 +20,7 @@ func Shortage(dir, output string) string {
 // describeShortage implements Shortage. Code need not say why it has failed, and may have freed some space by removing its partial files.
 func describeShortage(dir string, free uint64, output string) string {
 	if free < diskspace.Reserve {
-		return fmt.Sprintf("the disk is full: %s has only %s of free space", shell.Path(dir), humanize.IBytes(free))
+		return fmt.Sprintf("%s: %s has only %s of free space", exitcause.DiskFull, shell.Path(dir), humanize.IBytes(free))
 	}
 	return exitcause.LimitOrFullDisk(output)
 }

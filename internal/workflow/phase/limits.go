@@ -36,5 +36,5 @@ func LimitError(process, limit string) error {
 	if limit == "" {
 		return nil
 	}
-	return fmt.Errorf("%s hit a resource limit on this machine: %s", process, limit)
+	return exitcause.WithRemedy(fmt.Errorf("%s hit a resource limit on this machine: %s", process, limit), limit)
 }
