@@ -233,7 +233,8 @@ var _ = Describe("check --restored", Label("cli", "etcd"), func() {
 		url := cluster.endpoints(ctx)[0]
 		p := processUser().run("check", cluster.snapshot(ctx), "--restored", url)
 		p.expectExit(ctx, 2)
-		Expect(string(p.Out.Contents())).To(ContainSubstring("2 keys on 1 of 1 members"))
+		Expect(string(p.Out.Contents())).To(And(
+			ContainSubstring("2 keys on 1 of 1 members"), ContainSubstring("was not restored"), MatchRegexp("Next: .*--data-dir")))
 		Expect(p.report().Runbook.Old).To(BeTrue(), "the backup should be attributed to this cluster")
 		p = processUser().run("check", url, "--restored", url)
 		p.expectExit(ctx, 2)

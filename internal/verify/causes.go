@@ -11,6 +11,13 @@ import (
 const restoreAgain = "Stop etcd on every host. Restore every member from the same file into a new data directory, with the same new " +
 	"--initial-cluster-token, and then start etcd. `etcd-drill runbook BACKUP` prints the commands. Keep the old data directories."
 
+// NotRestoredText and CheckUnusedRestore are the problem and the remedy if ExternalRecovery.Old is set.
+const (
+	NotRestoredText    = "the cluster was not restored from this backup, and still runs on the data from which the backup was taken"
+	CheckUnusedRestore = "If you have restored this backup, check that etcd's --data-dir is the data directory that the restore created. " +
+		"If you have restored an earlier one, specify that backup."
+)
+
 // restoreAdvice returns the advice to repeat the restore. A cluster that was restored before the check may hold data that no backup has.
 func (r ExternalRecovery) restoreAdvice() string {
 	if r.ReadOnly {
@@ -66,8 +73,7 @@ func (r ExternalRecovery) causeTable() []cause {
 		failure(BadRunbook, r.Leaderless, "no leader on %s, so writes are rejected",
 			"Start every member, and check that they can reach each other."),
 		failure(BadRunbook, r.Alarms, "active alarms: %s", disarm),
-		noEvidence(onlyIf(r.Old, "the cluster being checked"), "the backup was taken from %s, so the comparison does not test a restore",
-			"Specify the backup from which the cluster was restored. A healthy cluster needs no restore."),
+		noEvidence(onlyIf(r.Old, NotRestoredText), "%s", CheckUnusedRestore),
 		noEvidence(r.Unreached, "not every member was compared, because there is no response from %s",
 			"Start the members that did not respond, or specify their client URLs."),
 		noEvidence(r.Refused, "not every member was compared: %s", ""),

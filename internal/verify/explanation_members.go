@@ -26,6 +26,14 @@ func (r ExternalRecovery) nextRestore(step string) string {
 	return step
 }
 
+// nextForEmpty returns the next step for members that have started without data.
+func (r ExternalRecovery) nextForEmpty() string {
+	if r.ReadOnly {
+		return checkDataDir + " " + r.restoreAdvice()
+	}
+	return checkDataDir
+}
+
 // explainOldData explains members that an external recovery left on the old cluster's data.
 func (r ExternalRecovery) explainOldData() *Explanation {
 	e := &Explanation{
@@ -55,7 +63,7 @@ func (r ExternalRecovery) explainSeparate(old identity.ClusterID, v Verdict) *Ex
 		return &Explanation{
 			Condition:    ConditionEmpty,
 			Text:         "every member is empty: etcd started without the backup's data, and the members formed separate new clusters",
-			Next:         r.nextRestore(checkDataDir),
+			Next:         r.nextForEmpty(),
 			Loss:         allLost,
 			Consequences: append(wrongDataKinds(), Split, WrongID),
 		}

@@ -21,9 +21,10 @@ type FirstWrite struct {
 	Sent   time.Time
 	// Applied is the member's applied Raft index right after the write.
 	Applied uint64
-	// Cluster and Member identify the member that acknowledged the write.
-	Cluster identity.ClusterID
-	Member  identity.MemberID
+	// Endpoint, Cluster and Member identify the member that acknowledged the write.
+	Endpoint string
+	Cluster  identity.ClusterID
+	Member   identity.MemberID
 }
 
 // WasEmpty reports whether the cluster was recovered without data, given the old cluster's revision before the outage.
@@ -44,6 +45,19 @@ func (w FirstWrite) WasEmpty(oldRevision int64) bool {
 
 // ProvesRestore reports whether the cluster had more revisions than Raft entries at the write. Only a restore causes that; see WasEmpty.
 func (w FirstWrite) ProvesRestore() bool { return w.Canary.Revision-1 > int64(w.Applied) }
+
+// IsGone reports whether the member that acknowledged the write is known to have lost it, which takes a linearizable read.
+func (w FirstWrite) IsGone(ctx context.Context, access harness.Access) bool {
+	ctx, cancel := context.WithTimeout(ctx, quickSurvey)
+	defer cancel()
+	client, err := harness.DialContext(ctx, w.Endpoint, access)
+	if err != nil {
+		return false
+	}
+	defer client.Close() //nolint:errcheck // there is no buffered data to lose
+	response, err := client.Get(ctx, string(w.Canary.Key), clientv3.WithCountOnly())
+	return err == nil && response.Count == 0
+}
 
 // WaitFirstWrite tries to write the run's canary key, which tests whether the cluster accepts writes, at all endpoints concurrently. It
 // returns when one of the endpoints acknowledges the write.
@@ -89,6 +103,7 @@ func writeCanaryOnce(ctx context.Context, endpoint string, access harness.Access
 		}
 		status, err = memberstatus.Read(ctx, client, endpoint)
 		if err == nil {
+			first.Endpoint = endpoint
 			first.Applied = status.Applied
 			first.Cluster = status.Cluster
 			first.Member = status.Member

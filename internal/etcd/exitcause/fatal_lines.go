@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -41,15 +42,22 @@ func FatalLines(path string) (fatal []string) {
 var commandError = regexp.MustCompile(`^[^\s:]+: .*(: (command )?not found|: unbound variable|: parameter not set|` +
 	`: No such file or directory|: Permission denied|: File exists|: Directory not empty)$`)
 
-// LastCommandError returns the last line of a script's log, prefixed with the file's name, if that line is a common error of a shell or a
-// file command. Otherwise it returns nil.
-func LastCommandError(path string) []string {
-	log, _ := os.ReadFile(path) // an unreadable log shows no error
-	text := strings.TrimSpace(string(log))
-	if last := text[strings.LastIndexByte(text, '\n')+1:]; commandError.MatchString(last) {
-		return []string{filepath.Base(path) + ": " + last}
+// unsetVariable matches a shell's error about a variable that is not set, from `set -u` or from ${NAME:?MESSAGE}.
+var unsetVariable = regexp.MustCompile(`^[^:]+:.* \S+: (unbound variable|parameter (null or )?not set( or null)?)$|` +
+	`^[^:]+: (line )?\d+: [A-Z_]\w*[A-Z_]\w*: `)
+
+// ShellError returns the line of a script's output with the error of a shell or a file command that explains a failure, or "". An unset
+// variable counts wherever it is reported: it ends a shell or a subshell, after which a trap or the caller may go on. Other errors may have
+// been expected, so they count only in the last line of a script that has failed.
+func ShellError(output string, hasFailed bool) string {
+	lines := strings.Split(strings.TrimSpace(output), "\n")
+	if i := slices.IndexFunc(lines, unsetVariable.MatchString); i >= 0 {
+		return lines[i]
 	}
-	return nil
+	if last := lines[len(lines)-1]; hasFailed && commandError.MatchString(last) {
+		return last
+	}
+	return ""
 }
 
 // fatalMessage returns the message of a line that reports a fatal error or a panic, and "" for any other line.

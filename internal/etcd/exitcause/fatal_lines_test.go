@@ -36,21 +36,38 @@ func TestFatalLines(t *testing.T) {
 	}
 }
 
-func TestLastCommandError(t *testing.T) {
+func TestShellError(t *testing.T) {
 	for last, isError := range map[string]bool{
 		"/a/restore.sh: 20: etcdutll: not found":         true,
-		"restore.sh: line 3: BACKUP: unbound variable":   true,
 		"mv: cannot stat 'a': No such file or directory": true,
 		"+ echo password: not found":                     false,
 		"ls: a: Permission denied\nthe password is 1234": false,
 		"": false,
 	} {
-		log := filepath.Join(t.TempDir(), "runbook.log")
-		if err := os.WriteFile(log, []byte("restoring\n"+last+"\n"), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		if got := LastCommandError(log); slices.Equal(got, []string{"runbook.log: " + last}) != isError || !isError && got != nil {
+		output := "restoring\n" + last + "\n"
+		if got := ShellError(output, true); isError && got != last || !isError && got != "" {
 			t.Errorf("%q: got %q, want an error: %t", last, got, isError)
+		}
+		if got := ShellError(output, false); got != "" {
+			t.Errorf("%q: got %q for a script that has succeeded", last, got)
+		}
+	}
+}
+
+func TestShellErrorFindsAnUnsetVariableAnywhere(t *testing.T) {
+	for _, line := range []string{
+		"restore.sh: line 3: BACKUP: unbound variable",
+		"/my runbooks/restore.sh: line 3: $1: unbound variable",
+		"restore.sh: 3: backup: parameter not set",
+		"restore.sh: 3: BACKUP: parameter not set or null",
+		"restore.sh: line 3: backup: parameter null or not set",
+		"restore.sh: line 3: BACKUP: must name the snapshot",
+		"restore.sh:3: BACKUP: parameter not set",
+	} {
+		for _, hasFailed := range []bool{true, false} {
+			if got := ShellError("restoring\n"+line+"\ncleaning up\n", hasFailed); got != line {
+				t.Errorf("got %q, want %q", got, line)
+			}
 		}
 	}
 }
