@@ -3,6 +3,7 @@ package report_test
 import (
 	"fmt"
 	"io"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -58,5 +59,36 @@ func TestJUnitTimeIncludesStepsAfterTheLastPhase(t *testing.T) {
 	}}
 	if got := render(t, func(w io.Writer) error { return report.WriteJUnit(w, drill) }); !strings.Contains(got, ` time="9.000"`) {
 		t.Errorf("got %s, want a time of 9 seconds", got)
+	}
+}
+
+func TestJUnitCasesOfOneRunHaveDifferentNames(t *testing.T) {
+	for _, scenario := range []*report.Scenario{nil, {File: "a.yaml"}} {
+		seen := map[string]bool{}
+		for i := range 2 {
+			drill := intactDrill()
+			drill.Scenario = scenario
+			drill.Number, drill.Of = i+1, 2
+			if scenario != nil {
+				drill.Repetition = i
+			}
+			got := render(t, func(w io.Writer) error { return report.WriteJUnit(w, drill) })
+			for _, name := range regexp.MustCompile(`classname="[^"]*" name="[^"]*"`).FindAllString(got, -1) {
+				if seen[name] {
+					t.Errorf("%s occurs twice", name)
+				}
+				seen[name] = true
+			}
+		}
+	}
+}
+
+func TestJUnitFailuresHaveMessageAndText(t *testing.T) {
+	for _, drill := range []report.Report{damagedDrill(), abortedDrill(), report.Hold(intactDrill(), goals(1, 0, 0))} {
+		got := render(t, func(w io.Writer) error { return report.WriteJUnit(w, drill) })
+		complete := regexp.MustCompile(`<(failure|error) message="[^"]+">[^<]+<`).FindAllString(got, -1)
+		if len(complete) != strings.Count(got, "<failure")+strings.Count(got, "<error") || !strings.Contains(got, "Next: ") {
+			t.Errorf("got %s, want a message and a text for each failure, and the next step", got)
+		}
 	}
 }

@@ -90,7 +90,7 @@ func (j *judge) explainEmpty() *Explanation {
 	return &Explanation{
 		Condition:    ConditionEmpty,
 		Text:         text,
-		Next:         j.nextRestore(checkDataDir),
+		Next:         j.ev.externalRecovery().nextForEmpty(),
 		Loss:         allLost,
 		Consequences: append(wrongDataKinds(), StaleID, WrongID, Unfenced),
 	}
@@ -121,7 +121,7 @@ func (j *judge) explainMixed(v Verdict) *Explanation {
 	}
 	e.Text = "the members form one cluster but have different data: " + strings.Join(revisions, ", ")
 	if j.ev.Runbook == nil {
-		e.Next = CheckBuild
+		e.Next = ""
 	}
 	return e
 }
@@ -186,7 +186,6 @@ func (j *judge) explainChanged(v Verdict) *Explanation {
 	e := &Explanation{
 		Condition:    ConditionChanged,
 		Text:         "the stored data differs: " + f.Text,
-		Next:         CheckBuild,
 		Loss:         j.olderLoss("missing or changed"),
 		Consequences: []Kind{NoEvidence},
 	}

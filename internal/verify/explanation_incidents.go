@@ -1,7 +1,6 @@
 package verify
 
 import (
-	"cmp"
 	"slices"
 )
 
@@ -17,7 +16,6 @@ func (v Verdict) explainLostWrites(isExternal bool) *Explanation {
 	e := &Explanation{
 		Condition:    ConditionLostWrites,
 		Text:         "acknowledged writes were lost: " + f.Text,
-		Next:         CheckBuild,
 		Consequences: []Kind{Lost, Missing, NoEvidence},
 	}
 	if isExternal {
@@ -39,7 +37,7 @@ func explainNotServing(incidents []Incident) *Explanation {
 		return nil
 	}
 	f := incidents[i].Findings[0]
-	e := &Explanation{Condition: ConditionNotServing, Text: incidents[i].Text, Next: cmp.Or(f.Do, CheckBuild)}
+	e := &Explanation{Condition: ConditionNotServing, Text: incidents[i].Text, Next: f.Do}
 	switch f.Kind {
 	case StaleID:
 		e.Condition = ConditionReusedID

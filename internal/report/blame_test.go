@@ -1,0 +1,43 @@
+package report_test
+
+import (
+	"errors"
+	"io"
+	"strings"
+	"testing"
+
+	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+)
+
+func TestBuildIsSuspectedOnlyIfItIsUnderTest(t *testing.T) {
+	explained := &verify.Explanation{Condition: verify.ConditionChanged, Text: "the data differs", Next: verify.ReadLogs, SuspectsBuild: true}
+	for _, explanation := range []*verify.Explanation{nil, explained} {
+		for _, c := range []struct {
+			isUnderTest bool
+			restoredBy  string
+			want        bool
+		}{{true, "", true}, {false, "", false}, {true, "restore.sh", false}} {
+			drill := damagedDrill()
+			drill.Verdict.Explanation = explanation
+			drill.Runtime.EtcdUnderTest = c.isUnderTest
+			drill.Plan = &report.Plan{RestoredBy: c.restoredBy}
+			got := render(t, func(w io.Writer) error { return report.WriteText(w, drill, report.Style{}) })
+			if strings.Contains(got, "different etcd build") != c.want {
+				t.Errorf("%+v: got %s", c, got)
+			}
+		}
+	}
+}
+
+func TestBusyMachineIsBlamedOnlyForATimeout(t *testing.T) {
+	for _, timedOut := range []bool{true, false} {
+		drill := report.WithFailure(intactDrill(), errors.New("m1 did not start"))
+		drill.Runtime.Overloaded = "this machine was overloaded"
+		drill.TimedOut = timedOut
+		got := render(t, func(w io.Writer) error { return report.WriteText(w, drill, report.Style{}) })
+		if strings.Contains(got, "less busy") != timedOut {
+			t.Errorf("timed out: %t; got %s", timedOut, got)
+		}
+	}
+}

@@ -1,0 +1,26 @@
+package spec
+
+import "testing"
+
+func TestEtcdIsUnderTestOnlyOnRequest(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(*Spec)
+		want   bool
+	}{
+		"the default":       {func(*Spec) {}, false},
+		"a runbook":         {func(s *Spec) { s.Runbook = "restore.sh" }, false},
+		"a restore command": {func(s *Spec) { s.RestoreCommand = "restore.sh" }, false},
+		"a build":           {func(s *Spec) { s.Etcd = "3.6" }, true},
+		"an upgrade":        {func(s *Spec) { s.RestoreEtcd = "3.7" }, true},
+		"a flag":            {func(s *Spec) { s.EtcdFlags = "snapshot-count=100" }, true},
+		"a profile":         {func(s *Spec) { s.Profile = "default" }, true},
+		"a history":         {func(s *Spec) { s.History = Episodes()[0] }, true},
+		"a crash point":     {func(s *Spec) { s.Interrupt = Interruption(Operations()[0]) }, true},
+	} {
+		s := DefaultSpec()
+		c.change(&s)
+		if got := TestsEtcd(s); got != c.want {
+			t.Errorf("%s: got %t, want %t", name, got, c.want)
+		}
+	}
+}
