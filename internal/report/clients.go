@@ -9,7 +9,7 @@ import (
 
 // Clients describes what the workload's clients experienced during the faults.
 type Clients struct {
-	availability.Figures
+	availability.ClientFigures
 	// Ordinary is what one client with the library's defaults saw. It is nil if that client did not run.
 	Ordinary *ledger.Sample `json:"ordinaryClient,omitempty"`
 	// Unmeasured says why there are no figures, if the ledger could not be read.
@@ -29,7 +29,7 @@ func WithClients(r Report, measurements []ledger.Measurement, entries ledger.Str
 	if err != nil {
 		r.Clients.Unmeasured = err.Error()
 	} else {
-		r.Clients.Figures = log.Figures(ledger.Period{From: measurements[0].From, To: measurements[len(measurements)-1].To})
+		r.Clients.ClientFigures = log.Figures(ledger.Period{From: measurements[0].From, To: measurements[len(measurements)-1].To})
 	}
 	if r.Scenario == nil {
 		return r

@@ -158,7 +158,7 @@ func (r Report) clientFacts() []fact {
 		facts = append(facts, fact{Label: "longest gap", Value: text})
 	}
 	if c.Acknowledged > 0 {
-		facts = append(facts, fact{Label: "latency", Value: latencyText(c.Figures)})
+		facts = append(facts, fact{Label: "latency", Value: latencyText(c.ClientFigures)})
 	}
 	return slices.Concat(facts, c.electionFacts(), r.ordinaryFacts())
 }
@@ -248,7 +248,7 @@ func gapText(g availability.Gap) string {
 	return formatShortDuration(g.Duration)
 }
 
-func latencyText(f availability.Figures) string {
+func latencyText(f availability.ClientFigures) string {
 	return fmt.Sprintf("median %s, p99 %s", formatLatency(f.MedianLatency), formatLatency(f.P99Latency))
 }
 

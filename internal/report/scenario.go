@@ -51,7 +51,7 @@ type ScenarioStep struct {
 	// Recovery is set if the step restored a backup, forced a new cluster, or healed a cluster that had no quorum.
 	Recovery *ScenarioRecovery `json:"recovery,omitempty"`
 	// Clients is nil unless the workload was measured during the step. Its gap is the longest that overlaps the step, at its full length.
-	Clients *availability.Figures `json:"clients,omitempty"`
+	Clients *availability.ClientFigures `json:"clients,omitempty"`
 	// Leased is set if the step verified an application's cluster.
 	Leased LeasedKeys `json:"leasedKeys,omitzero"`
 	// Revisions is set if the step verified an application's cluster after a fault or a recovery.

@@ -11,8 +11,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 )
 
-// Figures summarizes the writes and elections of a run or a step.
-type Figures struct {
+// ClientFigures summarizes the writes and elections of a run or a step.
+type ClientFigures struct {
 	LongestGap Gap `json:"longestGap"`
 	// The number of writes with each result. They exclude standby writes, and writes that the workload itself canceled or got wrong.
 	Acknowledged int64 `json:"acknowledged"`
@@ -26,7 +26,7 @@ type Figures struct {
 }
 
 // IsEmpty reports whether nothing was measured.
-func (f Figures) IsEmpty() bool {
+func (f ClientFigures) IsEmpty() bool {
 	return f.Acknowledged+f.Rejected+f.Unanswered == 0 && f.LongestGap.Duration == 0 && len(f.Elected) == 0
 }
 
@@ -103,7 +103,7 @@ func Read(measurements []ledger.Measurement, entries ledger.Stream[ledger.Entry]
 }
 
 // Figures summarizes the writes that were sent in a period, the gaps that overlap it, and the elections that ended in it.
-func (l Log) Figures(p ledger.Period) (f Figures) {
+func (l Log) Figures(p ledger.Period) (f ClientFigures) {
 	first, _ := slices.BinarySearchFunc(l.writes, p.From.UnixNano(), func(w timedWrite, at int64) int { return cmp.Compare(w.sentAt, at) })
 	var latencies []time.Duration
 	for _, w := range l.writes[first:] {
