@@ -100,6 +100,7 @@ func KillByPrefix(ctx context.Context, prefix string) (count int, err error) {
 	return len(killed), err
 }
 
+// IgnoreGone returns nil if err only says that the process has already exited, and otherwise err.
 func IgnoreGone(err error) error {
 	if errors.Is(err, os.ErrProcessDone) || errors.Is(err, syscall.ESRCH) {
 		return nil
