@@ -5,35 +5,18 @@ import (
 	"fmt"
 	"os"
 	"runtime"
-	"runtime/debug"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/mod/module"
-	"golang.org/x/mod/semver"
 
 	"github.com/etcd-drill/etcd-drill/harness/release"
 	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/sys/toolversion"
 )
 
 // version overrides the version of a build without VCS information: go build -ldflags "-X main.version=v1.2.3" ./cmd/etcd-drill
 var version = ""
 
-func toolVersion() string {
-	info, _ := debug.ReadBuildInfo()
-	return cmp.Or(version, buildVersion(info))
-}
-
-// buildVersion returns the tag of a release build, the commit of any other build, or "devel" if there is no VCS information.
-func buildVersion(info *debug.BuildInfo) string {
-	if info == nil || info.Main.Version == "" || info.Main.Version == "(devel)" {
-		return "devel"
-	}
-	if !module.IsPseudoVersion(info.Main.Version) {
-		return info.Main.Version
-	}
-	revision, _ := module.PseudoVersionRev(info.Main.Version) // cannot fail for a pseudo-version
-	return revision + semver.Build(info.Main.Version)
-}
+func toolVersion() string { return cmp.Or(version, toolversion.OfCommand()) }
 
 // versionInfo is the output of the version command.
 type versionInfo struct {
