@@ -142,7 +142,7 @@ var _ = Describe("rehearse --app -", Label("cli", "etcd"), func() {
 		mistakes := [][2]string{
 			{"", "no step"}, {"kill: \xff", "UTF-8"}, {strings.Repeat("x", 1<<20), "longer than"}, {"kill: [", "YAML"},
 			{"kill: m2", "impossible"}, {"heal: m1", "has no fault"}, {"restore: none", "no backup"}, {"partition: m1", ""},
-			{"slow-network: m1", "Add it to --fault"}, {"expire-cert: m1", "--tls"}, {"lose-node: m1", "not supported"},
+			{"slow-network: m1", "Add slow-network to --fault"}, {"expire-cert: m1", "--tls"}, {"lose-node: m1", "not supported"},
 			{"writes: 5", "Let your application write"}, {"app: check", "call your application"}, {"fill-quota", "quota-backend-bytes"},
 		}
 		for _, mistake := range mistakes {

@@ -8,9 +8,10 @@ import (
 	"testing"
 )
 
-// ginkgoT is the part of Ginkgo's FullGinkgoTInterface that testing.TB lacks. This package does not import Ginkgo, because that would add
-// Ginkgo's flags to every test binary, and conflict with Ginkgo v1's flags.
+// ginkgoT is the part of Ginkgo's FullGinkgoTInterface that testing.TB lacks. This package imports only Ginkgo's types. Ginkgo itself
+// would add its flags to every test binary, and conflict with Ginkgo v1's flags.
 type ginkgoT interface {
+	AddReportEntryVisibilityNever(name string, args ...any)
 	DeferCleanup(args ...any)
 	RandomSeed() int64
 }

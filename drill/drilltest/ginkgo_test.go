@@ -28,6 +28,9 @@ import (
 // suiteEnv is set for a copy of the test binary that runs a user's suite.
 const suiteEnv = "DRILLTEST_USER_SUITE"
 
+// quiet overrides the -v with which startUserSuite runs a suite.
+const quiet = "-ginkgo.v=false"
+
 // runUserSuite has the specs that the tests in this file run in a child process. The comments mark the lines at which specs must fail.
 func runUserSuite(t *testing.T) {
 	spec := drill.DefaultSpec()
@@ -43,7 +46,7 @@ func runUserSuite(t *testing.T) {
 		})
 		ginkgo.It("passes", func() {
 			etcd.Restore(etcd.Backup())
-			gomega.Expect(etcd).NotTo(matchers.HaveIntactKeyspace(), "there are no keys")
+			gomega.Expect(matchers.HaveIntactKeyspace().Match(etcd)).Error().To(gomega.HaveOccurred(), "there are no keys")
 			client := value(clientv3.New(etcd.Config()))
 			value(client.Put(context.Background(), "key", "value"))
 			gomega.Expect(client.Close()).To(gomega.Succeed())
@@ -89,6 +92,7 @@ func runUserSuite(t *testing.T) {
 		ginkgo.It("loses its data", func() { etcd.Do("wipe: all") })
 		ginkgo.It("skips its last spec", func() { ginkgo.Skip("only at night") })
 	})
+	describeSharedClusters(spec)
 	gomega.RegisterFailHandler(ginkgo.Fail)
 	ginkgo.RunSpecs(t, "user")
 }
@@ -106,8 +110,10 @@ func startUserSuite(t *testing.T, focus string, args ...string) userSuite {
 	etcdtest.SkipIfShort(t)
 	s := userSuite{g: gomega.NewWithT(t), temp: t.TempDir(), state: t.TempDir(), output: t.TempDir()}
 	s.g.SetDefaultEventuallyTimeout(5 * time.Minute)
-	cmd := exec.CommandContext(t.Context(), os.Args[0], append(args, "-test.run=^TestUserSuite$", "-test.outputdir="+s.output,
-		"-ginkgo.v", "-ginkgo.no-color", "-ginkgo.focus="+focus+"$", "-ginkgo.json-report="+filepath.Join(s.output, "report.json"))...)
+	cmd := exec.CommandContext(t.Context(), os.Args[0], append([]string{
+		"-test.run=^TestUserSuite$", "-test.outputdir=" + s.output,
+		"-ginkgo.v", "-ginkgo.no-color", "-ginkgo.focus=" + focus + "$", "-ginkgo.json-report=" + filepath.Join(s.output, "report.json"),
+	}, args...)...)
 	cmd.Env = append(os.Environ(), suiteEnv+"=1", "TMPDIR="+s.temp, "ETCD_DRILL_STATE_DIR="+s.state, "ETCD_DRILL_RUNTIME=process")
 	s.Session = value(gexec.Start(cmd, nil, nil))
 	t.Cleanup(func() {
@@ -162,14 +168,18 @@ func TestAPassedSpecShowsItsStepsAndLeavesOnlyArtifacts(t *testing.T) {
 func TestAFailedSpecPointsAtItsLineAndKeepsItsReport(t *testing.T) {
 	source := strings.Split(string(value(os.ReadFile("ginkgo_test.go"))), "\n")
 	for focus, want := range map[string]string{"fails in a step": "expect: writes", "fails in cleanup": "Add a restore step"} {
-		s := startUserSuite(t, focus)
-		s.end(1)
+		s := startUserSuite(t, focus, quiet)
+		output := s.end(1)
 		failure := s.failure()
+		s.g.Expect(strings.Count(output, "Next: ")).To(gomega.Equal(1))
+		s.g.Expect(strings.Count(output, "Report: ")).To(gomega.Equal(1))
+		s.g.Expect(output).NotTo(gomega.ContainSubstring("starting 1 member"))
 		s.g.Expect(failure.Location.FileName).To(gomega.HaveSuffix("ginkgo_test.go"))
 		s.g.Expect(source[failure.Location.LineNumber-1]).To(gomega.HaveSuffix("// " + focus))
 		s.g.Expect(strings.Join(strings.Fields(failure.Message), " ")).To(gomega.ContainSubstring(want))
 		_, path, _ := strings.Cut(failure.Message, "Report: ")
 		s.g.Expect(strings.TrimSpace(path)).To(gomega.BeARegularFile())
+		s.g.Expect(os.ReadFile(filepath.Join(filepath.Dir(path), "progress.log"))).To(gomega.ContainSubstring("starting 1 member"))
 	}
 }
 
@@ -191,11 +201,15 @@ func TestASkipExcusesOnlyItsOwnSpec(t *testing.T) {
 	startUserSuite(t, "is skipped before its restore").end(0)
 	s := startUserSuite(t, "an ordered container.*")
 	s.end(1)
-	s.g.Expect(s.failure().Message).To(gomega.ContainSubstring("did not pass its final verification"))
+	s.g.Expect(s.failure().Message).To(gomega.ContainSubstring("the final verification: NO VERDICT"))
 	s.g.Expect(s.failure().Location.FileName).To(gomega.HaveSuffix("ginkgo_test.go"))
 }
 
-func TestASpecsOwnFailureIsNotBlamedOnItsLastStep(t *testing.T) {
-	s := startUserSuite(t, "fails between steps")
-	s.g.Expect(s.end(1)).To(gomega.MatchRegexp(`passed .*writes: 1`))
+func TestWeStepAsideForASpecsOwnFailure(t *testing.T) {
+	s := startUserSuite(t, "fails between steps", quiet)
+	timeline := regexp.MustCompile(`Timeline >>\n.*FAILED.*\n +etcd-drill: (.*)\n +Report: (.*)\n +<< Timeline`).FindStringSubmatch(s.end(1))
+	s.g.Expect(timeline).To(gomega.HaveLen(3))
+	s.g.Expect(timeline[1]).To(gomega.Equal("the test ended the run after step 1 (writes: 1)"))
+	s.g.Expect(os.ReadFile(timeline[2])).To(gomega.And(
+		gomega.ContainSubstring("for its own reason"), gomega.Not(gomega.ContainSubstring("less busy"))))
 }

@@ -34,8 +34,8 @@ const (
 
 // Dirs is the result of [Cluster.CopyDirs].
 type Dirs struct {
-	cluster *Cluster
-	name    string
+	runID string
+	name  string
 }
 
 // Mistake describes a start on the wrong data. Without Backup and Dirs, each member uses its own directory, which a fault may have wiped or
@@ -55,7 +55,7 @@ type Mistake struct {
 func (c *Cluster) CopyDirs() Dirs {
 	c.t.Helper()
 	c.copies++
-	dirs := Dirs{cluster: c, name: fmt.Sprintf("dirs-%d", c.copies)}
+	dirs := Dirs{runID: c.session.runID, name: fmt.Sprintf("dirs-%d", c.copies)}
 	c.step("CopyDirs", func(ctx context.Context) error {
 		_, err := c.cluster.Do(ctx, scenario.Step{Verb: scenario.CopyDir, Backup: dirs.name}.String())
 		return err
@@ -78,7 +78,7 @@ func (c *Cluster) StartWrongly(m Mistake, want Outcome) (observed string) {
 		switch hasDirs := m.Dirs != (Dirs{}); {
 		case hasDirs && m.Backup.Path != "":
 			return fmt.Errorf("%w: specify either Backup or Dirs", drill.ErrUsage)
-		case hasDirs && m.Dirs.cluster != c:
+		case hasDirs && m.Dirs.runID != c.session.runID:
 			return fmt.Errorf("%w: Dirs is from a different cluster", drill.ErrUsage)
 		}
 		observed, err = c.makeMistake(ctx, step, m.Backup)

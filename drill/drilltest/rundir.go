@@ -8,6 +8,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
 // runDir is the run directory of a test's drill.
@@ -49,6 +51,11 @@ func fileNameOf(specName string) string {
 	const maxBytes = 100
 	name := regexp.MustCompile(`[^A-Za-z0-9]+`).ReplaceAllString(specName, "-")
 	return strings.Trim(name[:min(len(name), maxBytes)], "-")
+}
+
+// reportLine returns the last line of a failure.
+func (d runDir) reportLine() string {
+	return "Report: " + shell.Escape(filepath.Join(d.path, "report.html"))
 }
 
 func (d runDir) exists() bool {

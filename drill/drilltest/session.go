@@ -9,13 +9,9 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"time"
 
-	"github.com/etcd-drill/etcd-drill/drill"
 	"github.com/etcd-drill/etcd-drill/harness"
-	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
-	"github.com/etcd-drill/etcd-drill/internal/sys/statusline"
 )
 
 // WithContext returns t with a context that cancels the drill. Pass the result to [Start], [Run] or [Open]:
@@ -45,34 +41,31 @@ type session struct {
 	t         testing.TB
 	ginkgo    ginkgoT // nil outside Ginkgo
 	firstTest string  // the name of the test or spec that has started the drill
-	startedAt time.Time
 	runID     string
 	dir       runDir
+	progress  *progressLog
 
 	// A call runs under life, because it can start a workload that outlasts it. caller ends life only during a call.
 	life, caller context.Context //nolint:containedctx // the methods of Cluster take no context
 	cancel       context.CancelCauseFunc
 	isExplicit   bool // caller is from WithContext
 
-	abandoned atomic.Bool           // the cleanup is waiting for a call that the test has left behind
-	failed    atomic.Bool           // a call has failed, perhaps in an earlier spec of an ordered container
-	ignored   atomic.Pointer[error] // the error of end, if the last spec was skipped
+	abandoned    atomic.Bool           // the cleanup is waiting for a call that the test has left behind
+	failure      atomic.Pointer[error] // the last error that has failed the test, perhaps in an earlier spec
+	keepsDir     atomic.Bool           // an earlier spec or attempt has failed while the drill was open
+	isReleased   atomic.Bool
+	writesReport bool // the drill has started, and will write a report
 
-	busy     sync.Mutex                  // held during a call and during the cleanup; guards the following fields
-	conclude func(context.Context) error // closes the drill; nil until it is open
-	releases []func()                    // release what the drill has used, in reverse order
-
-	progress     sync.Mutex // guards the following fields
-	lastActivity string
-	lastStatus   string
-	statusShown  time.Time
-	warned       []string // the warnings that have been logged
+	busy       sync.Mutex                          // held during a call and during the cleanup; guards the following fields
+	conclude   func(context.Context, ending) error // closes the drill; nil until it is open
+	endMessage string                              // the result of end
+	releases   []func()                            // release what the drill has used, in reverse order
 }
 
 // newSession returns a session that is cleaned up when the test ends.
 func newSession(t testing.TB) *session {
 	t.Helper()
-	s := &session{t: t, firstTest: t.Name(), startedAt: time.Now(), caller: context.Background()}
+	s := &session{t: t, firstTest: t.Name(), caller: context.Background()}
 	if wrapper, ok := t.(contextTB); ok {
 		s.t = wrapper.TB
 		s.isExplicit = true
@@ -80,6 +73,7 @@ func newSession(t testing.TB) *session {
 	if s.ginkgo = ginkgoOf(s.t); s.ginkgo == nil || s.isExplicit {
 		s.caller = t.Context()
 	}
+	s.progress = newProgressLog(s.t)
 	// The directory comes first, so that a cleanup which t registers for it follows the session's.
 	s.runID = harness.NewRunID()
 	var err error
@@ -90,14 +84,13 @@ func newSession(t testing.TB) *session {
 	// Ginkgo abandons a cleanup function that is interrupted. release is registered separately, so that it then waits for end.
 	s.t.Cleanup(s.release)
 	if s.ginkgo != nil {
-		s.ginkgo.DeferCleanup(s.failDespiteSkip)
-		s.ginkgo.DeferCleanup(s.end) // Ginkgo reports the error at the line that has started the drill
+		s.deferToGinkgo()
 		return s
 	}
 	s.t.Cleanup(func() {
 		s.t.Helper()
-		if err := s.end(); err != nil {
-			s.t.Fatal(err)
+		if message := s.end(ending{hasFailed: s.t.Failed()}); message != "" {
+			s.t.Fatal(message)
 		}
 	})
 	return s
@@ -107,8 +100,7 @@ func newSession(t testing.TB) *session {
 func (s *session) must(do func(context.Context) error) {
 	s.t.Helper()
 	if err := s.call(do); err != nil {
-		s.failed.Store(true)
-		s.t.Fatal(err)
+		s.t.Fatal(s.describe(err))
 	}
 }
 
@@ -143,27 +135,19 @@ func (s *session) takeOver() {
 	s.abandoned.Store(false)
 }
 
-// end closes the drill.
-func (s *session) end() error {
+// end closes the drill, and returns a failure message, or "".
+func (s *session) end(test ending) string {
 	s.takeOver()
 	defer s.busy.Unlock()
 	if s.conclude == nil {
-		return nil
+		return ""
 	}
-	err := s.conclude(s.life)
-	if err != nil && s.ginkgo != nil && s.t.Skipped() {
-		s.failed.Store(true)
-		s.ignored.Store(&err)
-		return nil
+	err := s.conclude(s.life, test)
+	if err == nil {
+		return ""
 	}
-	return err
-}
-
-// failDespiteSkip follows end, and reports the error that Ginkgo would have ignored.
-func (s *session) failDespiteSkip(ctx context.Context) {
-	if err := s.ignored.Load(); err != nil {
-		abortSuite(ctx, *err)
-	}
+	s.endMessage = s.describe(err)
+	return s.endMessage
 }
 
 // release follows end. It removes the run directory, unless the test has failed or the user has asked for artifacts.
@@ -175,52 +159,20 @@ func (s *session) release() {
 	for _, release := range slices.Backward(s.releases) {
 		release()
 	}
-	if err := s.dir.close(s.failed.Load() || s.t.Failed()); err != nil {
-		s.t.Error(err)
-	}
+	s.isReleased.Store(true)
+	isExplained := s.failure.Load() != nil
+	err := s.dir.close(isExplained || s.keepsDir.Load() || s.t.Failed())
 	if s.dir.exists() {
-		s.t.Log("run directory: " + s.dir.path)
-	}
-}
-
-// notify logs the work that starts with an event.
-func (s *session) notify(event drill.Event) {
-	s.progress.Lock()
-	defer s.progress.Unlock()
-	if event.Name == artifacts.EventWarning {
-		s.warned = append(s.warned, event.Text)
-	}
-	if activity := artifacts.Activity(event); activity != "" && activity != s.lastActivity {
-		s.lastActivity = activity
-		s.logProgress(activity)
-	}
-}
-
-// logWarnings logs the warnings that have not been logged yet.
-func (s *session) logWarnings(warnings []string) {
-	s.progress.Lock()
-	defer s.progress.Unlock()
-	for _, warning := range warnings {
-		if !slices.Contains(s.warned, warning) {
-			s.warned = append(s.warned, warning)
-			s.logProgress("warning: " + shell.Escape(warning))
+		err = errors.Join(err, s.progress.save(s.dir.path))
+		if !s.writesReport {
+			s.write("Run directory: " + shell.Escape(s.dir.path))
+		} else if !isExplained {
+			s.write(s.dir.reportLine())
 		}
 	}
-}
-
-// logStatus logs the status of a long task, such as a build of etcd.
-func (s *session) logStatus(status string) {
-	s.progress.Lock()
-	defer s.progress.Unlock()
-	if !statusline.Repeats(status, s.lastStatus, s.statusShown) {
-		s.lastStatus, s.statusShown = status, time.Now()
-		s.logProgress(status)
+	if err != nil {
+		s.t.Error(err)
 	}
-}
-
-// logProgress logs a line of progress.
-func (s *session) logProgress(text string) {
-	s.write(fmt.Sprintf("etcd-drill %5.1fs  %s", time.Since(s.startedAt).Seconds(), text))
 }
 
 // write logs text without the source position that t.Log would add.

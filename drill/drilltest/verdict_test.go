@@ -72,7 +72,7 @@ func TestARestoresVerdictDoesNotCoverLaterSteps(t *testing.T) {
 	backup := etcd.Backup()
 	etcd.Restore(backup)
 	etcd.Inject(faults.Wipe(faults.All))
-	g.Expect(etcd).NotTo(matchers.HaveIntactKeyspace())
+	g.Expect(matchers.HaveIntactKeyspace().Match(etcd)).Error().To(gomega.MatchError(gomega.ContainSubstring("cannot tell")))
 	g.Expect(etcd.Report().Verdict).To(matchers.BeInconclusive())
 
 	etcd.Restore(backup)

@@ -4,13 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/etcd-drill/etcd-drill/drill"
 	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/sys/problem"
 )
-
-// errTestFailed stops a scenario whose test has failed for a reason of its own.
-var errTestFailed = errors.New("the test ended early")
 
 // StartWorkload starts the workload of the spec instead of your application, and returns when it has written Spec.Keys keys. Call it right
 // after Start. Your test may write keys too, with a prefix of its own such as /myapp/.
@@ -49,11 +48,11 @@ func (c *Cluster) Do(step string) (members []string) {
 // The matchers HaveIntactKeyspace and HaveFreshClusterID call Report, which changes nothing in the cluster.
 func (c *Cluster) Report() (result drill.Report) {
 	c.t.Helper()
-	c.query("Report", func(context.Context) error {
+	c.query("Report", func(ctx context.Context) error {
 		if c.result != nil {
 			result = *c.result
 		} else {
-			result = c.cluster.Report()
+			result = c.cluster.Report(ctx)
 		}
 		return nil
 	})
@@ -62,7 +61,8 @@ func (c *Cluster) Report() (result drill.Report) {
 
 // Finish heals the remaining faults, verifies every member, runs the workload's crash test and removes the cluster. It fails the test
 // unless the scenario has passed, and returns the report, which is also written to the run directory. After StartWorkload, it is called
-// when the test ends. An application's test needs no Finish, and may end during an outage.
+// when the test ends. An application's test needs no Finish, and may end during an outage. Once the cluster has failed, every call
+// fails.
 func (c *Cluster) Finish() drill.Report {
 	c.t.Helper()
 	if c.isLent.Load() {
@@ -73,47 +73,69 @@ func (c *Cluster) Finish() drill.Report {
 	return *c.result
 }
 
-// verify ends the scenario unless it has ended, and then returns an error with the report unless the scenario has passed.
+// verify ends the scenario unless it has ended, and returns an error unless it has passed.
 func (c *Cluster) verify(ctx context.Context) error {
-	if c.result != nil {
+	switch {
+	case c.failure != nil:
+		return repeatedFailure(c.failure)
+	case c.result != nil:
 		return nil
 	}
-	c.finish(ctx, nil)
-	if c.result.Result() != report.Passed {
-		return fmt.Errorf("the scenario did not pass its final verification:\n%s", textOf(*c.result))
-	}
-	c.session.logPassed(*c.result)
-	return nil
+	return c.finish(ctx, "the final verification", nil)
 }
 
-// finish ends the scenario, and sets its result. stepErr is the error that has stopped it, if any.
-func (c *Cluster) finish(ctx context.Context, stepErr error) {
+// finish ends the scenario during a method, and returns an error unless it has passed. stepErr is the error that has stopped it, if any.
+func (c *Cluster) finish(ctx context.Context, method string, stepErr error) error {
 	result, err := c.cluster.Finish(ctx, stepErr)
+	c.setResult(result, err)
+	if stepErr == nil && c.result.Result() == report.Passed {
+		c.session.logPassed(*c.result)
+		return nil
+	}
+	c.failure = notPassedError{during: method, result: *c.result}
+	return c.failure
+}
+
+// setResult takes the results of the call that has ended the scenario.
+func (c *Cluster) setResult(result drill.Report, err error) {
 	if err != nil {
-		result.Failure = err.Error() // includes a failure to write the report
+		result = report.WithFailure(result, err) // includes a failure to write the report
 	}
 	c.result = &result
 }
 
 // conclude ends the scenario when the test ends.
-func (c *Cluster) conclude(ctx context.Context) error {
+func (c *Cluster) conclude(ctx context.Context, test ending) error {
 	switch {
+	case c.failure != nil && c.session.ginkgo != nil && !test.hasFailed: // a retry may have hidden the failure
+		return repeatedFailure(c.failure)
 	case c.result != nil:
+		return nil
+	case test.hasFailed || c.session.keepsDir.Load() && c.cluster.IsUnused(): // Abandon would write no report
+		position := c.cluster.Position()
+		c.setResult(c.cluster.Stop(ctx, c.withoutPassword(c.session.reasonFor(test))))
+		c.session.stepAside(position, *c.result)
 		return nil
 	case !c.cluster.OwesVerification():
 		result, err := c.cluster.Abandon(ctx)
-		c.result = &result
-		if err != nil {
-			return fmt.Errorf("%w\n%s", err, textOf(result))
+		if c.setResult(result, err); err != nil {
+			return notPassedError{during: "the end of the test", result: *c.result}
 		}
-		c.session.logWarnings(report.Warnings(result))
+		c.session.progress.warn(report.Warnings(result))
 		return nil
-	case c.t.Failed() || c.wasSkippedMidway():
-		c.finish(ctx, errTestFailed)
-		c.t.Log(textOf(*c.result))
+	case c.wasSkippedMidway():
+		c.setResult(c.cluster.Stop(ctx, problem.Next(errors.New("the test was skipped"), "Run the test to its end")))
 		return nil
 	}
 	return c.verify(ctx)
+}
+
+// withoutPassword masks root's password in a test's own message, which the report stores.
+func (c *Cluster) withoutPassword(err error) error {
+	if c.root.Password == "" {
+		return err
+	}
+	return problem.Rewrite(err, strings.NewReplacer(c.root.Password, "***").Replace)
 }
 
 // wasSkippedMidway reports whether the only test that has used the cluster was skipped before a restore that the cluster needs. After any

@@ -34,6 +34,7 @@ func TestAWorkloadIsVerifiedWhenTheTestEnds(t *testing.T) {
 	gomega.NewWithT(t).Expect(etcd.Do("wipe: leader")).To(gomega.Equal([]string{"m1"}))
 	requireFailure(t, "Add a restore step", recorder.last)
 	requireFailure(t, "has been removed", etcd.Heal)
+	requireFailure(t, "has already failed", func() { etcd.Finish() })
 }
 
 // lastCleanup lets a test call the last cleanup function early.
@@ -75,4 +76,22 @@ func TestVerifyHealedWithoutAnOutage(t *testing.T) {
 	g := gomega.NewWithT(t)
 	g.Expect(load.AwaitFilled(ctx)).To(gomega.Succeed())
 	g.Expect(d.VerifyHealed(ctx, drill.Healed{Ledger: value(load.Stop(ctx)), Cluster: cluster})).To(matchers.BeIntact())
+}
+
+func TestTheWorkloadFollowsAnAddedMember(t *testing.T) {
+	g := gomega.NewWithT(t)
+	spec := smallSpec(t)
+	spec.Members = 1
+	etcd := drilltest.Start(t, spec)
+	etcd.StartWorkload()
+	etcd.Do("add: m7")
+	etcd.Do("move-leader: m7")
+	etcd.Do("remove: m1")
+	etcd.Do("writes: 20")
+
+	soFar := etcd.Report()
+	g.Expect(soFar.ToolVersion).NotTo(gomega.BeEmpty())
+	g.Expect(soFar.Clients.Unmeasured).To(gomega.BeEmpty())
+	g.Expect(soFar.Clients.Acknowledged).To(gomega.BeNumerically(">=", 20))
+	g.Expect(soFar.Clients.Elected).To(gomega.ContainElement("m7"))
 }

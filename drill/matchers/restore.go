@@ -16,86 +16,113 @@ import (
 // HaveIntactKeyspace succeeds if a backup was restored, and the evidence shows that every member has exactly the data up to the restore
 // point. Writes after that point may be lost. It matches a drill.Report, or a *drilltest.Cluster after a restore.
 //
-// It fails for a run without a restore or without keys, and if any check has failed or has not run, except for those that
-// HaveFreshClusterID covers. Steps after the restore are verified when the test ends. Without the workload, it fails at once if they have
-// made another restore necessary.
+// It fails if any check has failed, except for those that HaveFreshClusterID covers. It returns an error for a run without a restore or
+// without keys, and if a check has not run. Steps after the restore are verified when the test ends. Without the workload, it returns an
+// error at once if they have made another restore necessary.
 func HaveIntactKeyspace() types.GomegaMatcher {
-	return restoreMatcher{name: "HaveIntactKeyspace", claim: "an intact keyspace", objection: objectToKeyspace}
+	return restoreMatcher{name: "HaveIntactKeyspace", claim: "an intact keyspace", object: objectToKeyspace}
 }
 
 // HaveFreshClusterID succeeds if a backup was restored, and every restored member has reported the planned cluster ID, which no earlier
 // cluster of the run has had. It matches a drill.Report, or a *drilltest.Cluster after a restore.
 //
-// It fails for a run without a restore, and if a member has an old member's ID or has not rejected an old member.
+// It fails if a member has an old member's ID or has not rejected an old member. It returns an error for a run without a restore, and if a
+// check has not run.
 func HaveFreshClusterID() types.GomegaMatcher {
-	return restoreMatcher{name: "HaveFreshClusterID", claim: "a fresh cluster ID", objection: objectToClusterID}
+	return restoreMatcher{name: "HaveFreshClusterID", claim: "a fresh cluster ID", object: objectToClusterID}
 }
 
-// restoreMatcher matches a run that has restored a backup, unless objection returns a reason.
+// restoreMatcher matches a run that has restored a backup, unless object has a reason against that.
 type restoreMatcher struct {
-	name      string
-	claim     string
-	objection func(drill.Report) string
+	name   string
+	claim  string
+	object func(drill.Report) objection
 }
 
-// reporter is a *drilltest.Cluster.
-type reporter interface{ Report() drill.Report }
+// objection is why a run does not match. It is zero if the run does.
+type objection struct {
+	reason   string
+	isProved bool // the evidence shows the opposite, as opposed to being missing
+	next     string
+}
+
+const readTheReport = "Read the findings in the report."
+
+// String describes the matcher in the messages of Or and And.
+func (m restoreMatcher) String() string { return m.name + "()" }
 
 func reportOf(actual any) (drill.Report, bool) {
-	if c, ok := actual.(reporter); ok {
+	if c, ok := actual.(interface{ Report() drill.Report }); ok {
 		return c.Report(), true
 	}
 	result, ok := actual.(drill.Report)
 	return result, ok
 }
 
-// reason returns why the run does not match, or "" if it does.
-func (m restoreMatcher) reason(result drill.Report) string {
+func (m restoreMatcher) objectionTo(result drill.Report) objection {
 	switch {
 	case len(report.Restores(result)) == 0:
-		return "no backup was restored. To check a healed or forced cluster, match the Verdict of Finish's report with BeIntact"
+		return objection{
+			reason: "no backup was restored",
+			next:   "Call Restore first. To check a healed or forced cluster, match the Verdict of Finish's report with BeIntact.",
+		}
 	case result.Verdict.Outcome == "":
-		return "the restored cluster was not verified"
+		return objection{reason: "the restored cluster was not verified", next: readTheReport}
 	}
-	return m.objection(result)
+	return m.object(result)
 }
 
 // Match implements types.GomegaMatcher.
 func (m restoreMatcher) Match(actual any) (bool, error) {
+	if isPolled() {
+		return false, refusePolling(m.name, "Use Expect. Restore returns only when the cluster has been verified.")
+	}
 	result, ok := reportOf(actual)
 	if !ok {
-		return false, fmt.Errorf("%s expects a *drilltest.Cluster or a drill.Report, but got a value of type %T", m.name, actual)
+		return false, wrongType(m.name, "a *drilltest.Cluster or a drill.Report", actual)
 	}
-	return m.reason(result) == "", nil
+	o := m.objectionTo(result)
+	if o.reason != "" && !o.isProved {
+		return false, explainRun(result, fmt.Sprintf("%s cannot tell, because %s.", m.name, o.reason), o.next).asError()
+	}
+	return o.reason == "", nil
 }
 
 // FailureMessage implements types.GomegaMatcher.
 func (m restoreMatcher) FailureMessage(actual any) string {
 	result, _ := reportOf(actual)
-	return fmt.Sprintf("Expected the restored cluster to have %s, but %s.\n%s", m.claim, m.reason(result), indent(explainRun(result)))
+	o := m.objectionTo(result)
+	return explainRun(result, fmt.Sprintf("Expected the restored cluster to have %s, but %s.", m.claim, o.reason), o.next).String()
 }
 
 // NegatedFailureMessage implements types.GomegaMatcher.
 func (m restoreMatcher) NegatedFailureMessage(actual any) string {
 	result, _ := reportOf(actual)
-	return fmt.Sprintf("Expected the restored cluster not to have %s.\n%s", m.claim, indent(explainRun(result)))
+	problem := fmt.Sprintf("Expected the restored cluster not to have %s, but every check of that has passed.", m.claim)
+	return explainRun(result, problem, "Check that the test causes the damage that it expects, before the restore is verified.").String()
 }
 
-// explainRun returns what a run has observed, and where its evidence is.
-func explainRun(result drill.Report) string {
-	var lines []string
+// explainRun returns a message with what a run has observed.
+func explainRun(result drill.Report, problem, next string) message {
+	m := message{problem: problem, next: next, folder: result.Folder}
+	if len(report.Restores(result)) == 0 {
+		return m
+	}
 	if result.Verdict.Outcome != "" {
-		lines = append(lines, Explain(result.Verdict))
+		m.evidence = []string{comparedLine(result.Verdict)}
 	}
 	for _, restore := range report.Restores(result) {
 		if restore.Old != 0 && restore.New != 0 {
-			lines = append(lines, fmt.Sprintf("cluster ID %s, was %s", restore.New, restore.Old))
+			m.evidence = append(m.evidence, fmt.Sprintf("cluster ID %s, was %s", restore.New, restore.Old))
 		}
 	}
-	if result.Failure != "" {
-		lines = append(lines, "error      "+result.Failure)
+	if result.Verdict.FindingCount > 1 {
+		m.evidence = append(m.evidence, fmt.Sprintf("findings   %d", result.Verdict.FindingCount))
 	}
-	return strings.Join(append(lines, "evidence   "+result.Folder), "\n")
+	if result.Failure != "" {
+		m.evidence = append(m.evidence, "error      "+result.Failure)
+	}
+	return m
 }
 
 func isAboutIDs(f drill.Finding) bool {
@@ -108,50 +135,56 @@ func checksIDs(r verify.Result) bool {
 
 func isOpen(r verify.Result) bool { return r.State != verify.Passed && r.State != verify.Waived }
 
-func describeCheck(r verify.Result) string {
-	text := strings.TrimSuffix(fmt.Sprintf("the check %s of %s", r.Check, r.Subject), " of ")
-	if r.State == verify.Failed {
-		return text + " has failed"
+// objectToChecks returns the objection for the most severe finding or check that is about the IDs or, if aboutIDs is false, about anything
+// else.
+func objectToChecks(v drill.Verdict, aboutIDs bool) objection {
+	if i := slices.IndexFunc(v.Findings, func(f drill.Finding) bool { return isAboutIDs(f) == aboutIDs }); i >= 0 {
+		f := v.Findings[i]
+		return objection{reason: "the run found " + findingLine(f), isProved: f.Outcome != drill.Inconclusive, next: nextFor(f)}
 	}
-	return text + " has not run"
+	i := slices.IndexFunc(v.Checks, func(r verify.Result) bool { return isOpen(r) && checksIDs(r) == aboutIDs })
+	if i < 0 {
+		return objection{}
+	}
+	check := strings.TrimSuffix(fmt.Sprintf("the check %s of %s", v.Checks[i].Check, v.Checks[i].Subject), " of ")
+	if v.Checks[i].State == verify.Failed {
+		return objection{reason: check + " has failed", isProved: true, next: readTheReport}
+	}
+	return objection{reason: check + " has not run", next: readTheReport}
 }
 
-func objectToKeyspace(result drill.Report) string {
+func objectToKeyspace(result drill.Report) objection {
 	v := result.Verdict
-	if i := slices.IndexFunc(v.Findings, func(f drill.Finding) bool { return !isAboutIDs(f) }); i >= 0 {
-		return "found " + findingLine(v.Findings[i])
+	switch o := objectToChecks(v, false); {
+	case o.reason != "":
+		return o
+	case v.Compared.Members == 0:
+		return objection{reason: "no member's data was compared", next: readTheReport}
+	case v.Compared.Keys == 0:
+		return objection{reason: "the backup has no keys", next: "Call StartWorkload first, or write a key before the backup."}
 	}
-	if i := slices.IndexFunc(v.Checks, func(r verify.Result) bool { return isOpen(r) && !checksIDs(r) }); i >= 0 {
-		return describeCheck(v.Checks[i])
-	}
-	if v.Compared.Members == 0 {
-		return "no member's data was compared"
-	}
-	if v.Compared.Keys == 0 {
-		return "the backup has no keys, so the restore proves nothing. Call StartWorkload first, or write a key before the backup"
-	}
-	return ""
+	return objection{}
 }
 
-func objectToClusterID(result drill.Report) string {
-	v := result.Verdict
-	if i := slices.IndexFunc(v.Findings, isAboutIDs); i >= 0 {
-		return "found " + findingLine(v.Findings[i])
-	}
-	if i := slices.IndexFunc(v.Checks, func(r verify.Result) bool { return isOpen(r) && checksIDs(r) }); i >= 0 {
-		return describeCheck(v.Checks[i])
+func objectToClusterID(result drill.Report) objection {
+	if o := objectToChecks(result.Verdict, true); o.reason != "" {
+		return o
 	}
 	var earlier []identity.ClusterID
 	for _, restore := range report.Restores(result) {
 		earlier = append(earlier, restore.Old)
 		switch {
 		case restore.Old == 0:
-			return "the old cluster's ID is unknown"
+			return objection{reason: "the old cluster's ID is unknown", next: readTheReport}
 		case restore.New == 0:
-			return "its ID was not verified"
+			return objection{reason: "the new cluster's ID was not verified", next: readTheReport}
 		case slices.Contains(earlier, restore.New):
-			return fmt.Sprintf("it reuses the ID %s of an earlier cluster", restore.New)
+			return objection{
+				reason:   fmt.Sprintf("it reuses the ID %s of an earlier cluster", restore.New),
+				isProved: true,
+				next:     "Give every restore a new cluster token.",
+			}
 		}
 	}
-	return ""
+	return objection{}
 }

@@ -35,11 +35,11 @@ func restoresTo(ids ...identity.ClusterID) *report.Scenario {
 }
 
 func TestEachRestoreMatcherJudgesItsOwnEvidence(t *testing.T) {
-	const noRestore = "no backup was restored. To check a healed or forced cluster, match the Verdict of Finish's report with BeIntact"
+	const noRestore = "cannot tell, because no backup was restored"
 	for _, c := range []struct {
 		name         string
 		change       func(*drill.Report)
-		keyspace, id string // a part of the failure message; empty for a match
+		keyspace, id string // a part of the failure message or, if it starts with "cannot tell", of the error; empty for a match
 	}{
 		{"intact", func(*drill.Report) {}, "", ""},
 		{"two restores", func(r *drill.Report) { r.Scenario = restoresTo(1, 2, 3) }, "", ""},
@@ -47,11 +47,11 @@ func TestEachRestoreMatcherJudgesItsOwnEvidence(t *testing.T) {
 		{"stale ID", func(r *drill.Report) { r.Verdict.Findings = []drill.Finding{{Kind: verify.StaleID, Text: "old ID"}} }, "", "old ID"},
 		{"same ID", func(r *drill.Report) { r.Identity.NewCluster = 1 }, "", "reuses the ID"},
 		{"ID from before the last restore", func(r *drill.Report) { r.Scenario = restoresTo(1, 2, 1) }, "", "reuses the ID"},
-		{"unknown old ID", func(r *drill.Report) { r.Identity.OldCluster = 0 }, "", "unknown"},
-		{"unread data", func(r *drill.Report) { r.Verdict.Checks[0].State = verify.NotRun }, "members of m1 has not run", ""},
-		{"unread ID", func(r *drill.Report) { r.Verdict.Checks[1].State = verify.NotRun }, "", "identity of m1 has not run"},
-		{"no keys", func(r *drill.Report) { r.Verdict.Compared.Keys = 0 }, "no keys", ""},
-		{"no verdict", func(r *drill.Report) { r.Verdict = drill.Verdict{} }, "not verified", "not verified"},
+		{"unknown old ID", func(r *drill.Report) { r.Identity.OldCluster = 0 }, "", "cannot tell, because the old cluster's ID"},
+		{"unread data", func(r *drill.Report) { r.Verdict.Checks[0].State = verify.NotRun }, "cannot tell, because the check members", ""},
+		{"unread ID", func(r *drill.Report) { r.Verdict.Checks[1].State = verify.NotRun }, "", "cannot tell, because the check identity"},
+		{"no keys", func(r *drill.Report) { r.Verdict.Compared.Keys = 0 }, "cannot tell, because the backup has no keys", ""},
+		{"no verdict", func(r *drill.Report) { r.Verdict = drill.Verdict{} }, "cannot tell", "cannot tell"},
 		{"restart", func(r *drill.Report) { r.Plan = nil }, noRestore, noRestore},
 		{"scenario without a restore", func(r *drill.Report) { r.Scenario = restoresTo(1) }, noRestore, noRestore},
 	} {
@@ -70,6 +70,12 @@ func TestEachRestoreMatcherJudgesItsOwnEvidence(t *testing.T) {
 func requireJudgment(t *testing.T, matcher types.GomegaMatcher, result drill.Report, want string) {
 	t.Helper()
 	matches, err := matcher.Match(result)
+	if strings.HasPrefix(want, "cannot tell") {
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got the match %t and the error %v, want an error with %q", matches, err, want)
+		}
+		return
+	}
 	if err != nil || matches != (want == "") {
 		t.Fatalf("got the match %t and the error %v, want the failure %q", matches, err, want)
 	}

@@ -1,6 +1,7 @@
 package matchers
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,7 +11,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/drill"
 )
 
-// BeIntact succeeds for a drill.Verdict whose outcome is Intact.
+// BeIntact succeeds for a drill.Verdict whose outcome is Intact. Like BeDamaged, it returns an error for an inconclusive verdict.
 func BeIntact() types.GomegaMatcher { return verdictMatcher{name: "BeIntact", outcome: drill.Intact} }
 
 // BeDamaged succeeds for a drill.Verdict whose outcome is Damaged and that contains all wanted findings. It may contain others.
@@ -54,14 +55,50 @@ type verdictMatcher struct {
 	wanted  []FindingWanted
 }
 
+// String describes the matcher in the messages of Or and And.
+func (m verdictMatcher) String() string {
+	var wanted []string
+	for _, w := range m.wanted {
+		wanted = append(wanted, w.String())
+	}
+	return m.name + "(" + strings.Join(wanted, ", ") + ")"
+}
+
 // Match implements types.GomegaMatcher.
 func (m verdictMatcher) Match(actual any) (bool, error) {
 	v, ok := actual.(drill.Verdict)
-	if !ok {
-		return false, fmt.Errorf("%s expects the drill.Verdict that Verify, VerifyHealed or Judge returns, but got %s",
-			m.name, describeActual(actual))
+	switch {
+	case !ok:
+		return false, wrongType(m.name, "a drill.Verdict, such as the Verdict of Finish's report", actual)
+	case isPolled():
+		return false, refusePolling(m.name, "Use Expect.")
+	case v.Outcome == "":
+		return false, message{
+			problem: m.name + " cannot tell, because nothing has been verified.",
+			next:    "Match the Verdict of Finish's report, or match after a restore.",
+		}.asError()
+	case v.Outcome == drill.Inconclusive && m.outcome != drill.Inconclusive:
+		return false, explainVerdict(v, m.name+" cannot tell, because the verdict is inconclusive.").asError()
 	}
 	return v.Outcome == m.outcome && len(m.missingFindings(v)) == 0, nil
+}
+
+// explainVerdict returns a message with a verdict's findings.
+func explainVerdict(v drill.Verdict, problem string) message {
+	m := message{
+		problem:  problem,
+		evidence: verdictLines(v),
+		next:     "Check that the test causes the damage that it expects, before the data is verified.",
+	}
+	if len(v.Findings) > 0 {
+		m.next = nextFor(v.Findings[0])
+	}
+	return m
+}
+
+// nextFor returns a finding's remedy.
+func nextFor(f drill.Finding) string {
+	return cmp.Or(strings.Join(f.Parts.Remedies(), " "), f.Do, readTheReport)
 }
 
 // missingFindings returns the wanted findings that the verdict does not contain.
@@ -82,7 +119,7 @@ func (m verdictMatcher) FailureMessage(actual any) string {
 	if absent := m.missingFindings(v); len(absent) > 0 {
 		wanted += " with the findings: " + strings.Join(absent, ", ")
 	}
-	return wanted + ".\n" + indent(Explain(v))
+	return explainVerdict(v, wanted+".").String()
 }
 
 // NegatedFailureMessage implements types.GomegaMatcher.
@@ -95,39 +132,43 @@ func (m verdictMatcher) NegatedFailureMessage(actual any) string {
 		}
 		wanted += " with the findings: " + strings.Join(descriptions, ", ")
 	}
-	return wanted + ".\n" + indent(Explain(actual.(drill.Verdict)))
+	return explainVerdict(actual.(drill.Verdict), wanted+".").String()
 }
 
 // maxListedFindings is the maximum number of findings in a failure message.
 const maxListedFindings = 20
 
-// Explain formats a verdict as readable lines: the outcome, the data loss, the amount of data compared, every claim and the first findings.
-func Explain(v drill.Verdict) string {
-	outcome := string(v.Outcome)
-	if outcome == "" {
-		outcome = "no verdict"
-	}
+// Explain formats a verdict as readable lines: the outcome, the first findings, the data loss, the amount of data compared and every claim.
+func Explain(v drill.Verdict) string { return strings.Join(verdictLines(v), "\n") }
+
+func verdictLines(v drill.Verdict) []string {
 	lines := []string{
-		fmt.Sprintf("%s up to revision %d", strings.ToUpper(outcome), v.RestorePoint),
+		fmt.Sprintf("%s up to revision %d", strings.ToUpper(cmp.Or(string(v.Outcome), "no verdict")), v.RestorePoint),
+		fmt.Sprintf("findings   %d", v.FindingCount),
+	}
+	if v.FindingCount == 0 {
+		lines[1] = "findings   none"
+	}
+	listed := v.Findings[:min(len(v.Findings), maxListedFindings)]
+	for _, f := range listed {
+		lines = append(lines, "  "+findingLine(f))
+	}
+	if more := v.FindingCount - len(listed); more > 0 {
+		lines = append(lines, fmt.Sprintf("  and %d more", more))
+	}
+	lines = append(lines,
 		fmt.Sprintf("lost       %s after that revision", count(v.Loss.Writes, "acknowledged write")),
 		fmt.Sprintf("ledger     %d acknowledged, %d unknown, %d refused", v.Tally.Acknowledged, v.Tally.Unknown, v.Tally.Refused),
-		fmt.Sprintf("compared   %s, %s, %s",
-			count(v.Compared.Revisions, "revision"), count(v.Compared.Keys, "key"), count(v.Compared.Members, "member")),
-	}
+		comparedLine(v))
 	for _, c := range v.Claims {
 		lines = append(lines, fmt.Sprintf("%-10s %s: %s", c.Name, c.State, c.Text))
 	}
-	if v.FindingCount == 0 {
-		return strings.Join(append(lines, "findings   none"), "\n")
-	}
-	lines = append(lines, fmt.Sprintf("findings   %d", v.FindingCount))
-	for _, f := range v.Findings[:min(len(v.Findings), maxListedFindings)] {
-		lines = append(lines, "  "+findingLine(f))
-	}
-	if more := v.FindingCount - min(len(v.Findings), maxListedFindings); more > 0 {
-		lines = append(lines, fmt.Sprintf("  and %d more", more))
-	}
-	return strings.Join(lines, "\n")
+	return lines
+}
+
+func comparedLine(v drill.Verdict) string {
+	return fmt.Sprintf("compared   %s, %s, %s",
+		count(v.Compared.Revisions, "revision"), count(v.Compared.Keys, "key"), count(v.Compared.Members, "member"))
 }
 
 // count formats a number with a noun in the singular or plural.

@@ -1,6 +1,8 @@
 package artifacts
 
 import (
+	"errors"
+
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 )
@@ -15,4 +17,15 @@ func (f Folder) WithClients(r report.Report, measurements []ledger.Measurement) 
 		}
 	}
 	return report.WithClients(r, measurements, entries)
+}
+
+// WithClientsSoFar is like WithClients for a scenario whose last ledger is still being written.
+func (f Folder) WithClientsSoFar(r report.Report, measurements []ledger.Measurement) report.Report {
+	return report.WithClients(r, measurements, func(yield func(ledger.Entry, error) bool) {
+		for entry, err := range f.allLedgers() {
+			if errors.Is(err, ledger.ErrIncomplete) || !yield(entry, err) {
+				return
+			}
+		}
+	})
 }

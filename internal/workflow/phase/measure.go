@@ -45,6 +45,14 @@ func (l *Load) StopMeasuring(ctx context.Context) {
 	l.ordinary = nil
 }
 
+// MeasuredSoFar returns the measurement that is in progress, if there is one.
+func (l *Load) MeasuredSoFar(ctx context.Context) []ledger.Measurement {
+	if !l.isMeasured() {
+		return nil
+	}
+	return []ledger.Measurement{l.meter.SoFar(ctx)}
+}
+
 // NoteDisruption records that a fault, whose injection began at the given time, is now in effect.
 func (l *Load) NoteDisruption(began time.Time) {
 	if l.isMeasured() {
@@ -67,12 +75,17 @@ func (l *Load) AwaitFailover(ctx context.Context) bool {
 
 // ClientFigures adds the figures to the reports of a run. A run builds its report several times, but they are computed only once.
 type ClientFigures struct {
+	// Ongoing is the measurement of a workload that is still running, whose ledger is therefore incomplete.
+	Ongoing []ledger.Measurement
+
 	first *report.Report // nil until there are measurements
 }
 
 // AddTo adds the figures of the measurements, if there are any, to a report.
 func (c *ClientFigures) AddTo(out *report.Report, folder artifacts.Folder, measurements []ledger.Measurement) {
-	if len(measurements) == 0 {
+	if c.Ongoing != nil {
+		c.first = new(folder.WithClientsSoFar(*out, slices.Concat(measurements, c.Ongoing)))
+	} else if len(measurements) == 0 {
 		return
 	}
 	if c.first == nil {

@@ -1,0 +1,107 @@
+package drilltest_test
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"github.com/onsi/ginkgo/v2"
+	"github.com/onsi/gomega"
+
+	"github.com/etcd-drill/etcd-drill/drill"
+	"github.com/etcd-drill/etcd-drill/drill/drilltest"
+)
+
+// describeSharedClusters adds the specs of runUserSuite whose cluster outlasts a spec or an attempt.
+func describeSharedClusters(spec drill.Spec) {
+	var etcd *drilltest.Cluster
+	start := func(ctx ginkgo.SpecContext) {
+		etcd = drilltest.Start(drilltest.WithContext(ctx, ginkgo.GinkgoTB()), spec)
+	}
+	loseData := func() {
+		etcd.StartWorkload()
+		etcd.Do("wipe: all")
+	}
+	isFirstAttempt := func() bool { return ginkgo.CurrentSpecReport().NumAttempts == 1 }
+	lossy := func(name string, rest func()) {
+		ginkgo.Describe("lossy "+name, ginkgo.Ordered, func() {
+			ginkgo.BeforeAll(start)
+			ginkgo.It("loses its data", loseData)
+			rest()
+		})
+	}
+	lossy("cleanup", func() { ginkgo.It("ends", func() {}) })
+	lossy("finish", func() { ginkgo.It("ends", func() { etcd.Finish() }) })
+	lossy("hidden", func() {
+		ginkgo.It("finishes once", func() {
+			if isFirstAttempt() {
+				etcd.Finish()
+			}
+		})
+		ginkgo.It("ends", func() {})
+	})
+	lossy("nested", func() {
+		ginkgo.Describe("with a skipped container", func() {
+			ginkgo.BeforeAll(func() { ginkgo.Skip("only at night") })
+			ginkgo.It("starts", func() {})
+			ginkgo.It("ends", func() {})
+		})
+	})
+	ginkgo.Describe("lossy once", func() {
+		ginkgo.BeforeEach(ginkgo.OncePerOrdered, start)
+		ginkgo.Describe("per container", ginkgo.Ordered, func() { ginkgo.It("loses its data", loseData) })
+	})
+	ginkgo.Describe("lossy with a flaky cleanup", ginkgo.Ordered, func() {
+		ginkgo.BeforeAll(start)
+		ginkgo.It("loses its data", func() {
+			if isFirstAttempt() {
+				loseData()
+				ginkgo.DeferCleanup(ginkgo.Fail, "flaky")
+			}
+		})
+	})
+	ginkgo.It("retries its own cluster", func(ctx ginkgo.SpecContext) {
+		if start(ctx); isFirstAttempt() {
+			loseData()
+		}
+	})
+	ginkgo.Describe("continuing", ginkgo.Ordered, ginkgo.ContinueOnFailure, func() {
+		ginkgo.BeforeAll(start)
+		ginkgo.It("fails", func() { ginkgo.Fail("for its own reason") })
+		ginkgo.It("ends", func() {})
+	})
+	if config, _ := ginkgo.GinkgoConfiguration(); slices.Contains(config.FocusStrings, "in the suite$") {
+		ginkgo.BeforeSuite(start)
+	}
+	ginkgo.It("in the suite", func() { ginkgo.Fail("for its own reason") })
+}
+
+func TestNoRetryOrSkipHidesAFailedCluster(t *testing.T) {
+	t.Parallel()
+	for _, name := range []string{"cleanup", "finish", "hidden", "nested", "once", "with a flaky cleanup"} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := startUserSuite(t, "lossy "+name+" .*", "-ginkgo.flake-attempts=2")
+			s.g.Expect(s.end(1)).To(gomega.ContainSubstring("too many members have lost their data"))
+		})
+	}
+}
+
+func TestASpecWithItsOwnClusterCanBeRetried(t *testing.T) {
+	t.Parallel()
+	s := startUserSuite(t, "retries its own cluster", "-ginkgo.flake-attempts=2")
+	s.g.Expect(s.end(0)).To(gomega.ContainSubstring("1 Flaked"))
+}
+
+func TestASharedClusterKeepsItsDirectoryAfterAnyFailure(t *testing.T) {
+	t.Parallel()
+	for _, focus := range []string{"continuing .*", "in the suite"} {
+		s := startUserSuite(t, focus)
+		s.end(1)
+		s.g.Expect(filepath.Glob(filepath.Join(s.temp, "*", "*", "report.html"))).To(gomega.HaveLen(1))
+	}
+	s := startUserSuite(t, "continuing ends")
+	s.end(0)
+	s.g.Expect(os.ReadDir(s.temp)).To(gomega.BeEmpty())
+}
