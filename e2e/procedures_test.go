@@ -117,7 +117,7 @@ var _ = Describe("observe evaluates an external recovery", Label("cli", "etcd", 
 		}),
 		Entry("restores a snapshot from before the workload", Label("full"), procedure{
 			before: "on a snapshot save early.db", script: "stop a b c; token=new; restore early.db a b c; start a b c",
-			code: 2, wantOutput: "NO VERDICT\n.*\n.*\n +Next: Take the backup after the workload is ready",
+			code: 2, wantOutput: "NO VERDICT\n.*\n +Next: Take the backup after the workload is ready",
 		}),
 		Entry("has nothing to recover from", Label("full"), procedure{
 			args: []string{"--timeout", "45s"}, code: 2, wantOutput: "NO VERDICT\n.*" + drill.ErrNoOutage.Error(),

@@ -14,6 +14,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/sys/problem"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
@@ -33,11 +34,11 @@ func checkMetricsPath(line commandLine) error {
 	hasSuffix := strings.HasSuffix(path, metricsSuffix)
 	looksLikeFlag := strings.HasPrefix(path, "-") && !hasSuffix
 	if path == "" || looksLikeFlag {
-		return usage(fmt.Errorf("--metrics requires a file name, got %q. Check the command for an unset variable", path))
+		return usage(problem.Next(fmt.Errorf("--metrics requires a file name, got %q", path), "Check the command for an unset variable"))
 	}
-	refuse := func(problem error) error {
-		return usage(fmt.Errorf("--metrics %s: %w. Specify a separate file, such as --metrics etcd_drill.prom",
-			recovery.QuotePath(path), problem))
+	refuse := func(reason error) error {
+		return usage(problem.Next(fmt.Errorf("--metrics %s: %w", recovery.QuotePath(path), reason),
+			"Specify a separate file, such as --metrics etcd_drill.prom"))
 	}
 	if slices.ContainsFunc(line.backups(), func(backup string) bool { return sameDestination(backup, path) }) {
 		return refuse(errors.New("the file is the backup being checked"))
@@ -69,8 +70,8 @@ func (f metricsFile) write(metrics []report.Metric) error {
 	if errno := syscall.Errno(0); errors.As(err, &errno) {
 		err = errno // omit the name of the temporary file
 	}
-	return fmt.Errorf("cannot write --metrics %s: %w. Specify a file in an existing directory that this user can write to",
-		recovery.QuotePath(f.path), err)
+	return problem.Next(fmt.Errorf("cannot write --metrics %s: %w", recovery.QuotePath(f.path), err),
+		"Specify a file in an existing directory that this user can write to")
 }
 
 // maxMetricsSize is far more than etcd-drill writes. It keeps a large backup from being read into memory.

@@ -56,7 +56,7 @@ func (r *rehearseCommand) checkInstallations(ctx context.Context, s spec.Spec, s
 	}
 	for _, step := range parsed.Steps {
 		if err := spec.CheckRuntimeFor(r.runtime, step); err != nil {
-			return spec.InScenarioFile(s, &scenario.Error{Line: step.Line, Text: err.Error()})
+			return spec.InScenarioFile(s, scenario.ErrorAt(step.Line, err))
 		}
 	}
 	return spec.InScenarioFile(s, spec.CheckBuilds(s, builds))

@@ -13,6 +13,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/host"
 	"github.com/etcd-drill/etcd-drill/harness/linked"
 	"github.com/etcd-drill/etcd-drill/internal/sys/initdir"
+	"github.com/etcd-drill/etcd-drill/internal/sys/problem"
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
 
@@ -43,20 +44,20 @@ func init() { //nolint:gochecknoinits // the only hook that runs before the test
 // checkEmbeddedEtcd returns an error if a copy of the test binary cannot act as etcd on the runtime. That is usually the fault of an init
 // function, and must not look like a failure of etcd.
 func checkEmbeddedEtcd(ctx context.Context, runtime host.Chosen) error {
-	const problem = "the test binary failed before it could act as etcd. Each member is a copy of that binary, " +
+	const what = "the test binary failed before it could act as etcd. Each member is a copy of that binary, " +
 		"and first runs the init functions of your packages"
 	switch host.Choice(runtime.Name()) {
 	case host.Process:
 		if err := runLocalCopy(ctx); err != nil {
-			return fmt.Errorf("%s. They must not need flags, ETCD* variables, a fixed port or a lock. Move such code out of init. "+
-				"The copy failed with: %w", problem, err)
+			return problem.Next(fmt.Errorf("%s. The copy failed with: %w", what, err),
+				"Move code that needs flags, ETCD* variables, a fixed port or a lock out of init")
 		}
 	case host.Docker:
 		embedded := linked.Etcd()
 		// The drill reports any other error, such as one for an official image.
 		if _, err := runtime.Prepare(ctx, embedded.Version); err != nil && strings.Contains(err.Error(), embedded.Origin()) {
-			return fmt.Errorf("%s. A container has none of the test's files or variables. If they need any, "+
-				"set ETCD_DRILL_RUNTIME=process. The copy failed with: %w", problem, err)
+			return problem.Next(fmt.Errorf("%s. A container has none of the test's files or variables. The copy failed with: %w", what, err),
+				"If the init functions need any, set ETCD_DRILL_RUNTIME=process")
 		}
 	default: // pods run etcd-drill's own image
 	}

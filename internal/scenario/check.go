@@ -5,6 +5,8 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strconv"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/problem"
 )
 
 // attempts is the number of ways in which Check tries to make the choices that the steps leave open.
@@ -29,7 +31,7 @@ func (s Scenario) Check(size int) error {
 		}
 	}
 	step := s.Steps[furthest]
-	return &Error{Line: step.Line, Text: fmt.Sprintf("%q is impossible: %v", step.String(), reason)}
+	return ErrorAt(step.Line, fmt.Errorf("%q is impossible: %w", step.String(), reason))
 }
 
 // checkZones returns an error if a zone lists a member that never exists.
@@ -44,8 +46,8 @@ func (s Scenario) checkZones(size int) error {
 	for _, zone := range s.Zones {
 		for _, name := range zone.Members {
 			if !slices.Contains(known, name) && !slices.Contains(known, zone.Name) {
-				text := fmt.Sprintf("the zone %s lists %s, but the cluster has %d members. Set members, or add %[2]s in a step", zone.Name, name, size)
-				return &Error{Line: zone.Line, Text: text}
+				reason := fmt.Errorf("the zone %s lists %s, but the cluster has %d members", zone.Name, name, size)
+				return ErrorAt(zone.Line, problem.Next(reason, "Set members, or add %s in a step", name))
 			}
 		}
 	}

@@ -9,6 +9,8 @@ import (
 	"go.yaml.in/yaml/v3"
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/problem"
 )
 
 // decode returns the only YAML document in the text.
@@ -23,7 +25,8 @@ func decode(text string) (*yaml.Node, error) {
 	case len(documents) == 0:
 		return nil, &Error{Text: "the file is empty. A scenario needs at least one step"}
 	case len(documents) > 1:
-		return nil, errorAt(documents[1], "a second YAML document starts here. Put each scenario in a file of its own")
+		return nil, ErrorAt(documents[1].Line, problem.Next(errors.New("a second YAML document starts here"),
+			"Put each scenario in a file of its own"))
 	}
 	root := documents[0].Content[0]
 	expanded := expansion{sizes: map[*yaml.Node]int{}}
@@ -73,14 +76,16 @@ func (e *expansion) add(node *yaml.Node) error {
 	if node.Kind == yaml.AliasNode {
 		size, isComplete := e.sizes[node.Alias]
 		if !isComplete {
-			return errorAt(node, "*%s is part of its own value. Use aliases only after the value that they repeat", node.Value)
+			return ErrorAt(node.Line, problem.Next(fmt.Errorf("*%s is part of its own value", node.Value),
+				"Use aliases only after the value that they repeat"))
 		}
 		e.total += size
 	} else {
 		e.total += len(node.Value) + 1
 	}
 	if e.total > maxExpandedBytes {
-		return errorAt(node, "the aliases expand the file to more than %d KiB. Use fewer aliases, or shorter values", maxExpandedBytes>>10)
+		return ErrorAt(node.Line, problem.Next(fmt.Errorf("the aliases expand the file to more than %d KiB", maxExpandedBytes>>10),
+			"Use fewer aliases, or shorter values"))
 	}
 	for _, child := range node.Content {
 		if err := e.add(child); err != nil {

@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/problem"
 )
 
 // Expectation is the value of an Expect step.
@@ -63,7 +65,8 @@ func expectationField() field {
 // expectedLeader parses {leader: TARGET}.
 func (p stepParser) expectedLeader(step *Step, node *yaml.Node) (err error) {
 	if len(node.Content) != 2 || node.Content[0].Value != string(ExpectLeader) {
-		return errorAt(node, "the only expectation with a value is {leader: TARGET}. To expect no election, use same-leader")
+		return ErrorAt(node.Line, problem.Next(errors.New("the only expectation with a value is {leader: TARGET}"),
+			"To expect no election, use same-leader"))
 	}
 	step.Expects = ExpectLeader
 	if step.Target, err = p.target(followAlias(node.Content[1]), "the expected leader"); err != nil {
@@ -71,7 +74,8 @@ func (p stepParser) expectedLeader(step *Step, node *yaml.Node) (err error) {
 	}
 	isChosen := func(word string) bool { return word == leader || word == follower || isAmount(word) && word != all }
 	if slices.ContainsFunc(step.Target, isChosen) {
-		return errorAt(node, "the expected leader cannot be a role or an amount. Specify members or zones, or use same-leader")
+		return ErrorAt(node.Line, problem.Next(errors.New("the expected leader cannot be a role or an amount"),
+			"Specify members or zones, or use same-leader"))
 	}
 	return nil
 }

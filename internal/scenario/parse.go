@@ -9,6 +9,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/sys/problem"
 )
 
 // Parse reads a scenario file. The error is an *Error. Call Scenario.Check next, because the size of the cluster may come from a flag.
@@ -67,11 +68,11 @@ func fieldsOf(mapping *yaml.Node, noun string, valid []string) (map[string]*yaml
 		key := pair[0]
 		switch isValid := slices.Contains(valid, key.Value); {
 		case !isValid && noun == "key" && slices.Contains(keywords(), key.Value):
-			return nil, errorAt(key, "%s is a step. List it under steps, and start its line with a dash", key.Value)
+			return nil, ErrorAt(key.Line, problem.Next(fmt.Errorf("%s is a step", key.Value), "List it under steps, and start its line with a dash"))
 		case !isValid && strings.Contains(key.Value, ":"):
-			return nil, errorAt(key, "unknown %s %q. Add a space after the colon", noun, key.Value)
+			return nil, ErrorAt(key.Line, problem.Next(fmt.Errorf("unknown %s %q", noun, key.Value), "Add a space after the colon"))
 		case !isValid:
-			return nil, errorAt(key, "unknown %s %q. %s", noun, key.Value, suggest(key.Value, valid))
+			return nil, ErrorAt(key.Line, problem.Next(fmt.Errorf("unknown %s %q", noun, key.Value), "%s", suggest(key.Value, valid)))
 		case fields[key.Value] != nil:
 			return nil, errorAt(key, "%s is specified twice", key.Value)
 		}
@@ -139,7 +140,8 @@ func parseZones(node *yaml.Node) (zones []Zone, err error) {
 		isReserved := isAmount(zone.Name) || slices.Contains(targetWords(), zone.Name) || memberName.MatchString(zone.Name)
 		switch {
 		case isReserved || strings.EqualFold(zone.Name, "null") || !plainName.MatchString(zone.Name):
-			return nil, errorAt(pair[0], "%q cannot be the name of a zone. Use a word such as east or rack-1", zone.Name)
+			return nil, ErrorAt(pair[0].Line, problem.Next(fmt.Errorf("%q cannot be the name of a zone", zone.Name),
+				"Use a word such as east or rack-1"))
 		case slices.ContainsFunc(zones, func(other Zone) bool { return other.Name == zone.Name }):
 			return nil, errorAt(pair[0], "the zone %s is specified twice", zone.Name)
 		}

@@ -2,6 +2,7 @@ package scenario
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/faults"
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/sys/problem"
 )
 
 // stepParser parses the steps of a scenario with the given zones.
@@ -65,13 +67,14 @@ func (p stepParser) step(node *yaml.Node) (Step, error) {
 		keyword = node.Content[0].Value
 		value = followAlias(node.Content[1])
 	case node.Kind == yaml.MappingNode && len(node.Content) > 2:
-		return Step{}, errorAt(node.Content[2], "%q follows %q in the same step. Start each step with a dash, and put a step's options "+
-			"in braces, as in \"- backup: {name: nightly, from: m1}\"", node.Content[2].Value, node.Content[0].Value)
+		return Step{}, ErrorAt(node.Content[2].Line, problem.Next(fmt.Errorf("%q follows %q in the same step",
+			node.Content[2].Value, node.Content[0].Value),
+			"Start each step with a dash, and put a step's options in braces, as in \"- backup: {name: nightly, from: m1}\""))
 	case node.Kind != yaml.ScalarNode || isNull(node):
 		return Step{}, errorAt(node, "a step must have the form \"- kill: leader\"")
 	}
 	if !slices.Contains(keywords(), keyword) {
-		return Step{}, errorAt(node, "unknown step %q. %s", keyword, suggestStep(keyword))
+		return Step{}, ErrorAt(node.Line, problem.Next(fmt.Errorf("unknown step %q", keyword), "%s", suggestStep(keyword)))
 	}
 	step := stepFor(keyword)
 	step.Line = node.Line
@@ -155,11 +158,11 @@ func (p stepParser) target(node *yaml.Node, what string) (Target, error) {
 		n, notNumber := strconv.Atoi(word)
 		switch {
 		case isAmount(word) && len(target) > 1:
-			return nil, errorAt(node, "%s cannot be part of a list. List members, zones, leader or follower", word)
+			return nil, ErrorAt(node.Line, problem.Next(fmt.Errorf("%s cannot be part of a list", word), "List members, zones, leader or follower"))
 		case notNumber == nil && (n < 1 || n > harness.MaxMembers):
 			return nil, errorAt(node, "invalid number of members %s: must be from 1 to %d", word, harness.MaxMembers)
 		case notNumber != nil && !memberName.MatchString(word) && !slices.Contains(valid, word):
-			return nil, errorAt(node, "unknown target %q. %s", word, suggestTarget(word, valid))
+			return nil, ErrorAt(node.Line, problem.Next(fmt.Errorf("unknown target %q", word), "%s", suggestTarget(word, valid)))
 		}
 	}
 	return target, nil
@@ -169,17 +172,16 @@ func suggestTarget(given string, valid []string) string {
 	if lower := strings.ToLower(given); memberName.MatchString(lower) {
 		return "Did you mean " + lower + "?"
 	}
-	text := suggest(given, valid)
-	if !strings.HasSuffix(text, "?") {
-		text += ", a member such as m1, or a number"
+	if closest(given, valid) == "" {
+		return suggest(given, valid) + ", a member such as m1, or a number"
 	}
-	return text
+	return suggest(given, valid)
 }
 
 func choice(node *yaml.Node, what string, valid []string) (string, error) {
 	text, err := scalar(node, "the "+what)
 	if err == nil && !slices.Contains(valid, text) {
-		err = errorAt(node, "unknown %s %q. %s", what, text, suggest(text, valid))
+		err = ErrorAt(node.Line, problem.Next(fmt.Errorf("unknown %s %q", what, text), "%s", suggest(text, valid)))
 	}
 	return text, err
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/faults"
+	"github.com/etcd-drill/etcd-drill/internal/sys/problem"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
@@ -147,6 +148,13 @@ func (s Scenario) Joiners() (names []string) {
 type Error struct {
 	Line int // 0 if the mistake concerns the whole file
 	Text string
+
+	parts problem.Parts // of Text
+}
+
+// ErrorAt returns the mistake on a line that the given error describes.
+func ErrorAt(line int, reason error) error {
+	return &Error{Line: line, Text: reason.Error(), parts: problem.Of(reason)}
 }
 
 // Error implements error.
@@ -156,3 +164,6 @@ func (e *Error) Error() string {
 	}
 	return fmt.Sprintf("line %d: %s", e.Line, e.Text)
 }
+
+// Unwrap returns the mistake without its line.
+func (e *Error) Unwrap() error { return problem.New(e.Text, e.parts) }

@@ -7,6 +7,14 @@ import (
 
 // suggest returns a sentence with the valid word that was probably meant or, if there is none, with all valid words.
 func suggest(given string, valid []string) string {
+	if best := closest(given, valid); best != "" {
+		return "Did you mean " + best + "?"
+	}
+	return "Choose one of " + strings.Join(slices.Compact(slices.Sorted(slices.Values(valid))), ", ")
+}
+
+// closest returns the valid word that was probably meant, or "".
+func closest(given string, valid []string) string {
 	valid = slices.Compact(slices.Sorted(slices.Values(valid)))
 	given = strings.ToLower(given)
 	const maxTypos = 2
@@ -25,10 +33,7 @@ func suggest(given string, valid []string) string {
 	if i := slices.IndexFunc(valid, endsInGiven); best == "" && i >= 0 && !slices.ContainsFunc(valid[i+1:], endsInGiven) {
 		best = valid[i]
 	}
-	if best == "" {
-		return "Choose one of " + strings.Join(valid, ", ")
-	}
-	return "Did you mean " + best + "?"
+	return best
 }
 
 // areOpposites reports whether one word is the other with a negating prefix.

@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -9,6 +10,8 @@ import (
 	"unicode/utf8"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/problem"
 )
 
 // The YAML parser reports the line on which the enclosing list or mapping starts, or no line at all. The functions in this file find the
@@ -30,18 +33,18 @@ var (
 
 // explainSyntax returns the first mistake in a file that is not valid YAML.
 func explainSyntax(lines []string) error {
-	i, problem := firstProblem(lines)
+	i, complaint := firstProblem(lines)
 	if i == len(lines) { // the conversion to lines has repaired the file
-		return &Error{Text: "invalid YAML: the file's encoding is corrupt. Save the file as UTF-8"}
+		return ErrorAt(0, problem.Next(errors.New("invalid YAML: the file's encoding is corrupt"), "Save the file as UTF-8"))
 	}
-	if strayCharacter(lines[i]) == "" {
-		i, problem = earlierCause(lines, i, problem)
+	if strayCharacter(lines[i]) == nil {
+		i, complaint = earlierCause(lines, i, complaint)
 	}
 	explanation := strayCharacter(lines[i])
-	if explanation == "" {
-		explanation = explainProblem(lines[i], problem)
+	if explanation == nil {
+		explanation = explainProblem(lines[i], complaint)
 	}
-	return &Error{Line: i + 1, Text: fmt.Sprintf("invalid YAML in %.*q: %s", maxQuotedRunes, lines[i], explanation)}
+	return ErrorAt(i+1, fmt.Errorf("invalid YAML in %.*q: %w", maxQuotedRunes, lines[i], explanation))
 }
 
 // parseLines returns the root of the first document, if any. The line in an error is the same however many lines follow, because the
@@ -69,26 +72,26 @@ func firstProblem(lines []string) (int, string) {
 }
 
 // earlierCause returns the mistake that is valid YAML by itself, but makes line i invalid. If there is none, it returns i and problem.
-func earlierCause(lines []string, i int, problem string) (int, string) {
+func earlierCause(lines []string, i int, complaint string) (int, string) {
 	const misleads = "the following lines do not fit this one"
 	before, err := parseLines(lines[:i])
 	if err != nil {
 		if opening, earlier := firstProblem(lines[:i]); earlier == unclosedQuote {
 			return opening, earlier
 		}
-		return i, problem
+		return i, complaint
 	}
 	previous := i - 1
 	for previous >= 0 && emptyLine.MatchString(lines[previous]) {
 		previous--
 	}
-	if _, alone := firstProblem(lines[i : i+1]); alone == problem || previous < 0 {
-		return i, problem
+	if _, alone := firstProblem(lines[i : i+1]); alone == complaint || previous < 0 {
+		return i, complaint
 	}
 	if node := misshapen(before); node != nil {
 		return min(indexOf(node), previous), misleads
 	}
-	if strings.HasPrefix(problem, "mapping values") && lacksColon(lines[previous]) {
+	if strings.HasPrefix(complaint, "mapping values") && lacksColon(lines[previous]) {
 		return previous, misleads
 	}
 	// The first item of a list or mapping sets the indentation, so a mistake in it shows only on the next one.
@@ -98,7 +101,7 @@ func earlierCause(lines []string, i int, problem string) (int, string) {
 	if !isValidWithout(lines, i, i+1) && isValidWithout(lines, previous, i) {
 		return previous, misleads
 	}
-	return i, problem
+	return i, complaint
 }
 
 // indexOf returns the index of a node's line among those that were passed to parseLines.
@@ -150,38 +153,40 @@ func stepsOf(root *yaml.Node) *yaml.Node {
 	return nil
 }
 
-// strayCharacter explains what an editor or a web page has left in an invalid line. It returns "" if there is nothing.
-func strayCharacter(line string) string {
+// strayCharacter explains what an editor or a web page has left in an invalid line. It returns nil if there is nothing.
+func strayCharacter(line string) error {
 	switch {
 	case !utf8.ValidString(line) || strings.Contains(line, "\x00"):
-		return "this line is not UTF-8 text. Save the file as UTF-8"
+		return problem.Next(errors.New("this line is not UTF-8 text"), "Save the file as UTF-8")
 	case tabIndent.MatchString(line):
-		return "this line has a tab. Replace it, and indent with spaces"
+		return problem.Next(errors.New("this line has a tab"), "Replace it, and indent with spaces")
 	case strings.HasPrefix(line, "```"):
-		return "this line is a Markdown fence. Remove it"
+		return problem.Next(errors.New("this line is a Markdown fence"), "Remove it")
 	case strings.Contains(line, "\u00a0"):
-		return "this line has a no-break space. Replace it with an ordinary space"
+		return problem.Next(errors.New("this line has a no-break space"), "Replace it with an ordinary space")
 	}
-	return ""
+	return nil
 }
 
 // explainProblem adds the remedy to the parser's problem with a line.
-func explainProblem(line, problem string) string {
-	isInBrackets := strings.HasPrefix(problem, "did not find expected ','") || problem == "did not find expected node content"
+func explainProblem(line, complaint string) error {
+	isInBrackets := strings.HasPrefix(complaint, "did not find expected ','") || complaint == "did not find expected node content"
 	switch {
-	case problem == unclosedQuote:
-		return "the quote is not closed. Add the closing quote"
+	case complaint == unclosedQuote:
+		return problem.Next(errors.New("the quote is not closed"), "Add the closing quote")
 	case isInBrackets:
-		return problem + ". Close each bracket and brace, and separate their items with commas"
-	case strings.HasPrefix(problem, "unknown anchor"):
-		return problem + ". Define the anchor first, or quote text that starts with *"
-	case strings.HasPrefix(problem, "control characters"):
-		return problem + ". Remove them"
-	case strings.Contains(problem, "escape") || strings.Contains(problem, "expected hex"):
-		return problem + ". Use single quotes for text that contains a backslash"
+		return problem.Next(errors.New(complaint), "Close each bracket and brace, and separate their items with commas")
+	case strings.HasPrefix(complaint, "unknown anchor"):
+		return problem.Next(errors.New(complaint), "Define the anchor first, or quote text that starts with *")
+	case strings.HasPrefix(complaint, "control characters"):
+		return problem.Next(errors.New(complaint), "Remove them")
+	case strings.Contains(complaint, "escape") || strings.Contains(complaint, "expected hex"):
+		return problem.Next(errors.New(complaint), "Use single quotes for text that contains a backslash")
 	case secondColon.MatchString(line) && !strings.Contains(line, "{") || specialStart.MatchString(line):
-		return problem + ". Quote text that contains a colon or starts with a symbol, and put a step's options in braces"
+		return problem.Next(errors.New(complaint),
+			"Quote text that contains a colon or starts with a symbol, and put a step's options in braces")
 	}
-	return problem + ". Start each step with a dash and a space, follow each key with a colon and a space, " +
-		"and indent lines of the same level by the same number of spaces"
+	return problem.Next(errors.New(complaint),
+		"Start each step with a dash and a space, follow each key with a colon and a space, and indent lines of the same level by the same "+
+			"number of spaces")
 }

@@ -36,7 +36,7 @@ func Goals(s Spec, goals report.Goals) (report.Goals, error) {
 			continue
 		}
 		if err := SetTarget(&goals, s, setting); err != nil {
-			return goals, InScenarioFile(s, &scenario.Error{Line: setting.Line, Text: err.Error()})
+			return goals, InScenarioFile(s, scenario.ErrorAt(setting.Line, err))
 		}
 	}
 	return goals, nil

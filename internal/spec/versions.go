@@ -6,6 +6,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdversion"
 	"github.com/etcd-drill/etcd-drill/internal/scenario"
+	"github.com/etcd-drill/etcd-drill/internal/sys/problem"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
@@ -32,7 +33,7 @@ func CheckBuilds(s Spec, builds []scenario.Build) error {
 		}
 		for _, step := range parsed.Steps {
 			if err := CheckStepBump(step, original, restored); err != nil {
-				return &scenario.Error{Line: step.Line, Text: err.Error()}
+				return scenario.ErrorAt(step.Line, err)
 			}
 		}
 	}
@@ -69,8 +70,8 @@ func CheckStepBump(step scenario.Step, original, restored string) error {
 
 func checkVersionBumps(version string, bump uint64, remedy string) error {
 	if bump > 0 && etcdversion.LacksBump(version) {
-		return fmt.Errorf("etcd %s cannot bump the revision, because its restore command has no --bump-revision flag. "+
-			"%s, or use etcd 3.5.10 or later", version, remedy)
+		return problem.Next(fmt.Errorf("etcd %s cannot bump the revision, because its restore command has no --bump-revision flag", version),
+			"%s, or use etcd 3.5.10 or later", remedy)
 	}
 	return nil
 }

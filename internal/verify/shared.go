@@ -36,9 +36,9 @@ func (j *judge) checkShared() {
 		j.findings.fail(CheckPrefix, Finding{Kind: NotRestored, Revision: firstWrite},
 			"the recovered cluster is empty: the workload's %s and all earlier data are lost", plural(j.loss.Writes, "write"))
 	default:
-		j.findings.skip(CheckPrefix, Finding{Kind: NoEvidence, Revision: firstWrite},
-			"the recovered cluster is missing the workload's %s. Either the cluster is empty, or it was restored from an earlier backup. "+
-				"Take the backup after the workload is ready", plural(j.loss.Writes, "write"))
+		j.findings.skip(CheckPrefix, Finding{Kind: NoEvidence, Revision: firstWrite, Do: "Take the backup after the workload is ready."},
+			"the recovered cluster is missing the workload's %s. Either the cluster is empty, or it was restored from an earlier backup",
+			plural(j.loss.Writes, "write"))
 	}
 	if firstWrite <= j.index.maxRevision {
 		j.findings.hazard("watch clients will miss changes: the restored cluster continues at revision %d, but clients had seen revision %d. %s",

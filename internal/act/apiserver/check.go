@@ -11,6 +11,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-drill/etcd-drill/internal/k8s/kubediff"
+	"github.com/etcd-drill/etcd-drill/internal/sys/problem"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
@@ -108,12 +109,15 @@ func (c *Client) readObjects(
 // unreadableError indicates that a server cannot become ready because its caches are waiting for an object that it cannot read.
 type unreadableError struct{ Unread }
 
-func (e *unreadableError) Error() string {
+func (e *unreadableError) Error() string { return e.Unwrap().Error() }
+
+// Unwrap returns the message with its remedy.
+func (e *unreadableError) Unwrap() error {
 	if e.Encrypted {
-		return fmt.Sprintf("%s cannot be decrypted: %s. Specify the cluster's EncryptionConfiguration with --encryption-provider-config",
-			e.Path, e.Reason)
+		return problem.Next(fmt.Errorf("%s cannot be decrypted: %s", e.Path, e.Reason),
+			"Specify the cluster's EncryptionConfiguration with --encryption-provider-config")
 	}
-	return fmt.Sprintf("%s cannot be read: %s", e.Path, e.Reason)
+	return fmt.Errorf("%s cannot be read: %s", e.Path, e.Reason)
 }
 
 const (

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/etcd-drill/etcd-drill/harness/identity"
+	"github.com/etcd-drill/etcd-drill/internal/sys/problem"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
@@ -29,8 +30,8 @@ func CheckPeerURLs(code string, filled []Directory) (untestable error) {
 		}
 		isChosenByCode := own != nil && !slices.Equal(own, []string{dir.PeerURL})
 		if isChosenByCode && untestable == nil {
-			untestable = fmt.Errorf("%s gave %s the peer URL %q instead of %s, so the members cannot reach each other in this test. %s",
-				code, dir.Name, strings.Join(own, ","), dir.PeerURL, useGivenURLs)
+			untestable = problem.Next(fmt.Errorf("%s gave %s the peer URL %q instead of %s, so the members cannot reach each other in this test",
+				code, dir.Name, strings.Join(own, ","), dir.PeerURL), "%s", useGivenURLs)
 		}
 	}
 	return untestable

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/etcd-drill/etcd-drill/internal/ops/node"
+	"github.com/etcd-drill/etcd-drill/internal/sys/problem"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
@@ -116,13 +117,13 @@ func refusal(flag string, m mention, reason string) error {
 		where = "the command line"
 		override = "put it in a script that has this comment"
 	}
-	return fmt.Errorf("%s: the command %w, so it was not run: %s mentions %s, %s.\n"+
-		"It would run on this machine with your permissions, not in a sandbox. You have two options:\n"+
+	refused := fmt.Errorf("%s: the command %w, so it was not run: %s mentions %s, %s.\n"+
+		"It would run on this machine with your permissions, not in a sandbox", flag, ErrForRealHosts, where, shell.Escape(m.word), reason)
+	return problem.Next(refused, "You have two options:\n"+
 		"  - Replace every command for real hosts with one that uses the test cluster's DRILL_* variables (docs/runbook.md).\n"+
 		"  - Run it unchanged on a disposable cluster, under `etcd-drill observe --require-restore` (docs/unchanged-runbook.md).\n"+
 		"If it is safe to run on this machine, %s:\n"+
-		"  # %s",
-		flag, ErrForRealHosts, where, shell.Escape(m.word), reason, override, allowMarker)
+		"  # %s", override, allowMarker)
 }
 
 // splitCommandLine returns the files that a command line refers to, and its words. Only the last element of the executable's path is

@@ -89,7 +89,7 @@ type format struct {
 func encryptedFormat(tool, command string, magics ...string) format {
 	return format{
 		description:      "encrypted with " + tool,
-		remedy:           "decrypt it first",
+		remedy:           "decrypt it",
 		command:          command,
 		mayContainBackup: true,
 		magics:           magics,
@@ -113,7 +113,7 @@ func formats() []format {
 		encryptedFormat("sops", "sops -d --input-type binary --output-type binary FILE", "{\n\t\"data\": \"ENC[", "data: ENC["),
 		{
 			description:      "compressed in an unsupported format",
-			remedy:           "decompress it first",
+			remedy:           "decompress it",
 			mayContainBackup: true,
 			magics:           []string{"7z\xbc\xaf'\x1c", "Rar!\x1a\x07", "LZIP"},
 		},
@@ -167,11 +167,11 @@ func (u *unpacker) foreignFileError(name string, head []byte) error {
 func (u *unpacker) remedy(f *format) string {
 	switch {
 	case len(u.result.Packing) > 0:
-		return "extract it from the outer archive or compressed file, then " + strings.Replace(f.remedy, " first", "", 1)
+		return "extract it from the outer archive or compressed file, then " + f.remedy
 	case f.command == "":
-		return f.remedy
+		return f.remedy + " first"
 	}
-	return f.remedy + ": " + u.pipeCommand(strings.Replace(f.command, "FILE", u.operand(), 1))
+	return f.remedy + " first: " + u.pipeCommand(strings.Replace(f.command, "FILE", u.operand(), 1))
 }
 
 // hasOnlyZeros reports whether a file contains only zero bytes, as it can after a crash or on a full disk.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/etcd-drill/etcd-drill/internal/sys/problem"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
@@ -23,7 +24,6 @@ func UnreachableError(members []verify.MemberStatus) error {
 	if len(faults) == 0 {
 		return nil
 	}
-	return fmt.Errorf("%w, so their data cannot be compared.\n%s\n"+
-		"Specify a URL for each member, for example one forwarded port per pod, or run etcd-drill where the advertised URLs are reachable",
-		ErrMemberUnreachable, strings.Join(faults, "\n"))
+	return problem.Next(fmt.Errorf("%w, so their data cannot be compared.\n%s", ErrMemberUnreachable, strings.Join(faults, "\n")),
+		"Specify a URL for each member, for example one forwarded port per pod, or run etcd-drill where the advertised URLs are reachable")
 }

@@ -12,6 +12,8 @@ import (
 	_ "k8s.io/client-go/plugin/pkg/client/auth/oidc" // registers the auth-provider "oidc"
 	"k8s.io/client-go/tools/clientcmd"
 	"k8s.io/client-go/tools/clientcmd/api"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/problem"
 )
 
 // Load returns a client for the cluster that kubectl would use with these values of --kubeconfig and --context. Both may be empty. Without
@@ -38,7 +40,7 @@ func Load(file, context string) (*Client, error) {
 	case clientcmd.IsEmptyConfig(err) && len(kubeconfig.Contexts) > 0:
 		return nil, contextError(kubeconfig, "the kubeconfig does not select a cluster")
 	case clientcmd.IsEmptyConfig(err):
-		return nil, errors.New("no kubeconfig found, and not running in a pod; specify a file with --kubeconfig or $KUBECONFIG")
+		return nil, problem.Next(errors.New("no kubeconfig found, and not running in a pod"), "specify a file with --kubeconfig or $KUBECONFIG")
 	case err != nil:
 		return nil, fmt.Errorf("read kubeconfig: %w", err)
 	}
@@ -79,10 +81,10 @@ func checkContext(kubeconfig api.Config, name string, specified bool) error {
 }
 
 // contextError returns an error that states the problem and lists the contexts to choose from.
-func contextError(kubeconfig api.Config, problem string) error {
+func contextError(kubeconfig api.Config, what string) error {
 	if len(kubeconfig.Contexts) == 0 {
-		return fmt.Errorf("%s; use --kubeconfig or $KUBECONFIG to specify a file that defines a context", problem)
+		return problem.Next(errors.New(what), "use --kubeconfig or $KUBECONFIG to specify a file that defines a context")
 	}
-	return fmt.Errorf("%s; use --context to choose one of these contexts: %s",
-		problem, strings.Join(slices.Sorted(maps.Keys(kubeconfig.Contexts)), ", "))
+	return problem.Next(errors.New(what),
+		"use --context to choose one of these contexts: %s", strings.Join(slices.Sorted(maps.Keys(kubeconfig.Contexts)), ", "))
 }

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcd-drill/etcd-drill/internal/sys/problem"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
@@ -77,24 +78,24 @@ func (h host) namedUnit(ctx context.Context, name string) (*Startup, error) {
 		name += ".service"
 	}
 	all, err := h.show(ctx, unitProperties(), name)
-	var problem string
+	refuse := func(reason, remedy string) error {
+		return problem.Next(fmt.Errorf("%w %s: %s", ErrBadUnit, shell.Quote(name), reason), "%s", remedy)
+	}
 	switch {
 	case err != nil:
-		problem = err.Error() + ". If systemd does not run etcd, remove --unit"
+		return nil, refuse(err.Error(), "If systemd does not run etcd, remove --unit")
 	case len(all) != 1 || all[0].get("LoadState") == "not-found":
-		problem = "it does not exist. To find etcd's unit, run `systemctl list-unit-files '*etcd*'`"
+		return nil, refuse("it does not exist", "To find etcd's unit, run `systemctl list-unit-files '*etcd*'`")
 	case all[0].get("LoadState") == "masked":
-		problem = "it is masked. Run `systemctl unmask " + shell.Quote(name) + "`"
+		return nil, refuse("it is masked", "Run `systemctl unmask "+shell.Quote(name)+"`")
 	case all[0].get("ExecStart") == "":
-		problem = "it has no command. Run `systemctl status " + shell.Quote(name) + "`"
-	default:
-		s, runsEtcd := h.readUnit(ctx, all[0])
-		if runsEtcd || s.Unit.wrapper != "" && strings.Contains(s.Unit.Name+all[0].get("ExecStart"), "etcd") {
-			return s, s.Unit.err
-		}
-		problem = "it does not run an etcd member. Check --unit"
+		return nil, refuse("it has no command", "Run `systemctl status "+shell.Quote(name)+"`")
 	}
-	return nil, fmt.Errorf("%w %s: %s", ErrBadUnit, shell.Quote(name), problem)
+	s, runsEtcd := h.readUnit(ctx, all[0])
+	if runsEtcd || s.Unit.wrapper != "" && strings.Contains(s.Unit.Name+all[0].get("ExecStart"), "etcd") {
+		return s, s.Unit.err
+	}
+	return nil, refuse("it does not run an etcd member", "Check --unit")
 }
 
 // readUnit returns a unit's settings, and whether it runs an etcd member. If the settings cannot be read, Unit.err is set.
@@ -201,7 +202,7 @@ func (u *Unit) environment() (map[string]word, error) {
 			text, err := os.ReadFile(path)
 			switch {
 			case errors.Is(err, fs.ErrPermission):
-				return variables, fmt.Errorf("%w. Run the command as root", err)
+				return variables, problem.Next(err, "Run the command as root")
 			case err != nil && !optional:
 				return variables, fmt.Errorf("%w. The unit cannot start without this environment file", err)
 			}

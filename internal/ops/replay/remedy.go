@@ -13,6 +13,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/internal/etcd/holes"
 	"github.com/etcd-drill/etcd-drill/internal/etcdfile/memberfiles"
+	"github.com/etcd-drill/etcd-drill/internal/sys/problem"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
@@ -47,7 +48,7 @@ func (r Remedy) onlyIf(condition string) Remedy {
 
 // withRemedies returns an error that ends with the commands, and records them in the result.
 func (r *replay) withRemedies(err error, result *Result, remedies ...Remedy) error {
-	var text strings.Builder
+	var texts []string
 	for _, remedy := range remedies {
 		remedy.Command = r.command(remedy)
 		result.Remedies = append(result.Remedies, remedy)
@@ -59,12 +60,9 @@ func (r *replay) withRemedies(err error, result *Result, remedies ...Remedy) err
 		if remedy.hasHoles {
 			what = "the other keys"
 		}
-		fmt.Fprintf(&text, "\n%s %s up to revision %d with this command:\n`%s`", lead, what, remedy.Revision, remedy.Command)
+		texts = append(texts, fmt.Sprintf("%s %s up to revision %d with this command:\n`%s`", lead, what, remedy.Revision, remedy.Command))
 	}
-	if len(remedies) == 0 {
-		return err
-	}
-	return fmt.Errorf("%w.%s", err, text.String())
+	return problem.Next(err, "%s", strings.Join(texts, "\n"))
 }
 
 func (r *replay) command(remedy Remedy) string {
@@ -237,9 +235,10 @@ func (a attempt) differenceError(etcd Etcd) error {
 		return nil
 	}
 	cause := "Either side may be corrupt, or from a different history"
+	var remedy string
 	if a.otherVersion != "" {
-		cause += fmt.Sprintf(". etcd %s may also have applied an entry differently than the cluster's etcd %s did. To rule that out, add "+
-			"--etcd with the path of the cluster's own etcd", etcd.Version, a.otherVersion)
+		cause += fmt.Sprintf(". etcd %s may also have applied an entry differently than the cluster's etcd %s did", etcd.Version, a.otherVersion)
+		remedy = "To rule that out, add --etcd with the path of the cluster's own etcd"
 	}
-	return fmt.Errorf("%w from %s. %s", ErrDiffers, english.WordSeries(differences, "and"), cause)
+	return problem.Next(fmt.Errorf("%w from %s. %s", ErrDiffers, english.WordSeries(differences, "and"), cause), "%s", remedy)
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/internal/etcdfile/memberfiles"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
+	"github.com/etcd-drill/etcd-drill/internal/sys/problem"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
@@ -22,9 +23,10 @@ func (s situation) checkLeftoverMembers() error {
 	others := slices.DeleteFunc(slices.Clone(s.source.Members), func(m ledger.MemberSeat) bool {
 		return slices.ContainsFunc(s.leftoverMembers, func(leftover ledger.MemberSeat) bool { return leftover.ID == m.ID })
 	})
-	return fmt.Errorf("%w: it includes %s, which the cluster did not have according to this node's Raft state. --force-new-cluster or an "+
-		"old restore can leave such members in the database, and they would count toward quorum.\nSpecify every real member. According to "+
-		"this node, that is `%s`", ErrNoMembers, memberfiles.DescribeMembers(s.leftoverMembers), memberFlags(others))
+	return problem.Next(fmt.Errorf("%w: it includes %s, which the cluster did not have according to this node's Raft state. "+
+		"--force-new-cluster or an old restore can leave such members in the database, and they would count toward quorum",
+		ErrNoMembers, memberfiles.DescribeMembers(s.leftoverMembers)),
+		"Specify every real member. According to this node, that is `%s`", memberFlags(others))
 }
 
 const noticeLeftover noticeKind = "leftover members"

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/etcd-drill/etcd-drill/internal/ops/datadir"
+	"github.com/etcd-drill/etcd-drill/internal/sys/problem"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
@@ -21,8 +22,9 @@ func (s situation) checkWAL() error {
 		return nil
 	}
 	defaultWAL := shell.Path(filepath.Join(s.local.DB, "..", "..", "wal"))
-	return fmt.Errorf("%w: there is a database, but no WAL in %s. If etcd runs with --wal-dir, add the same --wal-dir here. "+
-		"If etcd uses the default location and the WAL is lost, add --wal-dir %[2]s", ErrNoWAL, defaultWAL)
+	return problem.Next(fmt.Errorf("%w: there is a database, but no WAL in %s", ErrNoWAL, defaultWAL),
+		"If etcd runs with --wal-dir, add the same --wal-dir here. If etcd uses the default location and the WAL is lost, add --wal-dir %s",
+		defaultWAL)
 }
 
 // checkRestoredWAL returns an error unless the WAL of a completed restore is where the user now says it is.
@@ -30,15 +32,16 @@ func checkRestoredWAL(status datadir.Status) error {
 	if status.HasWAL && !status.WALMismatch {
 		return nil
 	}
-	problem := ErrOtherWAL
+	reason := ErrOtherWAL
 	var ifLost string
 	if !status.WALMismatch {
-		problem = fmt.Errorf("%w, or the WAL has been lost since the restore", problem)
+		reason = fmt.Errorf("%w, or the WAL has been lost since the restore", reason)
 		ifLost = ". If the WAL is lost, replace the member (see docs/cluster-down.md), or create a new plan by running the command " +
 			"without --plan"
 	}
-	return fmt.Errorf("%w. If --wal-dir was wrong or omitted when you restored, run --undo with the same flags as that restore, "+
-		"and then restore again with etcd's --wal-dir. Otherwise, specify the same directories as before%s", problem, ifLost)
+	return problem.Next(reason,
+		"If --wal-dir was wrong or omitted when you restored, run --undo with the same flags as that restore, and then restore again with "+
+			"etcd's --wal-dir. Otherwise, specify the same directories as before%s", ifLost)
 }
 
 // otherOwner returns the name of the member that the local data belongs to, if that is a different member of the plan.
@@ -62,9 +65,10 @@ func (s situation) checkSamePlan() error {
 	if len(others) == 0 {
 		return nil
 	}
-	return fmt.Errorf("%w: this node was restored into cluster %s, but cluster %s is running on %s. Run the restore with the same "+
-		"--plan value as on the other nodes. To replace cluster %[3]s instead, stop it and run this command again",
-		ErrOtherPlan, s.local.last().clusterID(), others[0].Cluster, namesOf(byCluster(others)[0]))
+	return problem.Next(fmt.Errorf("%w: this node was restored into cluster %s, but cluster %s is running on %s",
+		ErrOtherPlan, s.local.last().clusterID(), others[0].Cluster, namesOf(byCluster(others)[0])),
+		"Run the restore with the same --plan value as on the other nodes. To replace cluster %s instead, stop it and run this command again",
+		others[0].Cluster)
 }
 
 // withoutUnusedRestores returns the situation without the restores that never had quorum. No client has seen their revisions, so a node

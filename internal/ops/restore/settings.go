@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/etcd-drill/etcd-drill/internal/ops/node"
+	"github.com/etcd-drill/etcd-drill/internal/sys/problem"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
@@ -94,8 +95,8 @@ func refusalFor(problems []node.Problem) error {
 		return nil
 	}
 	var texts []string
-	for _, problem := range problems {
-		texts = append(texts, problem.Text)
+	for _, p := range problems {
+		texts = append(texts, p.Text)
 	}
 	return fmt.Errorf("%w.\n%s", ErrSettings, strings.Join(texts, ".\n"))
 }
@@ -106,8 +107,8 @@ func checkNotEmpty(source recovery.Source, force bool) error {
 	if source.Keys > 0 || force {
 		return nil
 	}
-	return fmt.Errorf("%w, so the restored cluster would be empty. Keys that were written with the v2 API are never part of a snapshot. "+
-		"Use a different backup, or add --force to restore this one", ErrEmptyBackup)
+	return problem.Next(fmt.Errorf("%w, so the restored cluster would be empty. Keys that were written with the v2 API are never part of a "+
+		"snapshot", ErrEmptyBackup), "Use a different backup, or add --force to restore this one")
 }
 
 // checkResumed checks etcd's settings before an interrupted restore continues.

@@ -3,7 +3,6 @@ package quantity
 
 import (
 	"errors"
-	"fmt"
 	"math"
 	"strconv"
 	"strings"
@@ -11,6 +10,8 @@ import (
 
 	"github.com/docker/go-units"
 	"github.com/prometheus/common/model"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/problem"
 )
 
 // maxFractionalDays limits values such as 1.5d, so that converting them cannot overflow a time.Duration (about 292 years).
@@ -31,7 +32,7 @@ func ParseDuration(text string) (time.Duration, error) {
 		return time.Duration(parsed), nil
 	}
 	if _, err := strconv.ParseUint(text, 10, 32); err == nil {
-		return 0, fmt.Errorf("missing unit. Use %[1]ss, %[1]sm or %[1]sd", text)
+		return 0, problem.Next(errors.New("missing unit"), "Use %ss, %[1]sm or %[1]sd", text)
 	}
 	return 0, errors.New("must be a duration such as 60s, 15m, 1h30m or 1d12h")
 }

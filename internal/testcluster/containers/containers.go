@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/problem"
 )
 
 // ErrConfig indicates that a file of the Docker CLI is corrupt or unreadable, so that it is unknown which engine the user has selected.
@@ -29,7 +31,15 @@ func (e *ConnectError) Error() string {
 	if e.Kind == nil {
 		return fmt.Sprintf("connect to engine at %s: %v", e.Host, e.Cause)
 	}
-	return fmt.Sprintf("connect to engine at %s: %v: %v; %s", e.Host, e.Kind, e.Cause, e.Hint)
+	return e.Parts().Problem + "; " + e.Hint
+}
+
+// Parts separates the hint.
+func (e *ConnectError) Parts() problem.Parts {
+	if e.Kind == nil {
+		return problem.Parts{}
+	}
+	return problem.Parts{Problem: fmt.Sprintf("connect to engine at %s: %v: %v", e.Host, e.Kind, e.Cause), Next: problem.Sentence(e.Hint)}
 }
 
 // Unwrap returns the kind and the cause.

@@ -2,12 +2,12 @@ package engine
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/sys/problem"
 )
 
 // checkVoters returns an error if the user's own client may have changed the voting members, and every member that responds lists such a
@@ -31,8 +31,8 @@ func (e *engine) checkVoters(ctx context.Context) error {
 	if len(changes) == 0 {
 		return nil
 	}
-	return errors.New("the member list has changed outside the steps: " + strings.Join(changes, ", and ") +
-		". Undo that change first, or change the members with the steps add and remove")
+	return problem.Next(fmt.Errorf("the member list has changed outside the steps: %s", strings.Join(changes, ", and ")),
+		"Undo that change first, or change the members with the steps add and remove")
 }
 
 // changedVoters describes how a member list differs from the members that the steps have started, as far as that affects quorum.
