@@ -31,7 +31,7 @@ func TestMistypedValuesGetASuggestion(t *testing.T) {
 		"check " + realSnapshot(t) + " --read on":      "one",
 	} {
 		output := requireExit(t, userCommand(t, strings.Fields(line)...), exitUsage)
-		if _, got, _ := strings.Cut(output, "\nDid you mean "); strings.TrimSuffix(got, "?\n") != want {
+		if _, got, _ := strings.Cut(output, "Did you mean "); strings.TrimSuffix(got, "?\n") != want {
 			t.Errorf("%s: got %q, want the suggestion %q", line, output, want)
 		}
 	}

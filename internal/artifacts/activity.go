@@ -1,7 +1,9 @@
 package artifacts
 
 import (
+	"fmt"
 	"strings"
+	"time"
 
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
@@ -11,12 +13,8 @@ const EventWarning EventName = "warning"
 
 // Activity returns the progress line for the work that follows an event. It returns "" if the event does not start any lengthy work.
 func Activity(e Event) string {
-	if e.Name == EventPlanned {
-		return recoveryActivity(e.Text)
-	}
-	if e.Name == EventSignalled { // the text is "FAULT MEMBER..."
-		fault, members, _ := strings.Cut(e.Text, " ")
-		return "taking down " + strings.ReplaceAll(members, " ", ", ") + " (--fault " + fault + ")"
+	if e.Activity != "" {
+		return e.Activity
 	}
 	if e.Name == EventScenarioStep {
 		return e.Text
@@ -62,16 +60,27 @@ func Activity(e Event) string {
 	return strings.ReplaceAll(text, "%s", e.Text)
 }
 
-// recoveryActivity returns the progress line for a recovery. The event's text is "METHOD, cluster ID" or "by PROGRAM".
-func recoveryActivity(text string) string {
-	method, _, _ := strings.Cut(text, ", cluster ")
-	switch {
-	case text == "by an external restore":
-		return "comparing the cluster with the backup"
-	case strings.HasPrefix(text, "by "):
-		return "recovering the test cluster with " + strings.TrimPrefix(text, "by ")
-	case method == string(recovery.RouteRestore):
-		return "restoring the backup into a new test cluster"
+// FaultEvent returns the event that precedes the injection of a fault into members.
+func FaultEvent(at time.Time, fault string, members []string) Event {
+	activity := "taking down " + strings.Join(members, ", ") + " (--fault " + fault + ")"
+	return Event{At: at, Name: EventSignalled, Text: fault + " " + strings.Join(members, " "), Activity: activity}
+}
+
+// PlanEvent returns the event that precedes a recovery by etcd-drill.
+func PlanEvent(plan recovery.Plan) Event {
+	activity := fmt.Sprintf("recovering the test cluster (%s)", plan.Route)
+	if plan.Route == recovery.RouteRestore {
+		activity = "restoring the backup into a new test cluster"
 	}
-	return "recovering the test cluster (" + method + ")"
+	return Event{At: time.Now(), Name: EventPlanned, Text: fmt.Sprintf("%s, cluster %s", plan.Route, plan.ClusterID), Activity: activity}
+}
+
+// ProgramEvent returns the event that precedes a recovery by the user's program.
+func ProgramEvent(program string) Event {
+	return Event{At: time.Now(), Name: EventPlanned, Text: "by " + program, Activity: "recovering the test cluster with " + program}
+}
+
+// ComparisonEvent returns the event that precedes the comparison with a cluster that the user has restored.
+func ComparisonEvent() Event {
+	return Event{At: time.Now(), Name: EventPlanned, Text: "by an external restore", Activity: "comparing the cluster with the backup"}
 }

@@ -3,20 +3,20 @@ package artifacts
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 )
 
 // Interruption describes what --during interrupted, or returns "" if nothing was interrupted.
-func (e *Events) Interruption() string { return describeInterruption(e.loggedEvents()) }
+func (e *Events) Interruption(isRestore bool) string {
+	return describeInterruption(e.loggedEvents(), isRestore)
+}
 
-func describeInterruption(events []Event) string {
+func describeInterruption(events []Event, isRestore bool) string {
 	i := slices.IndexFunc(events, func(e Event) bool { return e.Name == EventEntered })
 	if i < 0 {
 		return ""
 	}
 	entered := events[i]
-	isRestore := strings.HasPrefix(entered.Text, "restore,")
 	for _, e := range events[i+1:] {
 		switch {
 		case isRestore && e.Name == EventPlanned: // the second plan follows the interruption

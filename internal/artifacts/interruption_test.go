@@ -16,10 +16,10 @@ func TestInterruptionIsReportedOnlyAfterItHappened(t *testing.T) {
 	}
 	compaction := []Event{{Name: EventEntered, Text: "compaction, after 1ms"}, {Name: EventStruck}}
 	for want, events := range map[string][]Event{"killed after 250ms": restore, "compaction": compaction} {
-		if got := describeInterruption(events); !strings.Contains(got, want) {
+		if got := describeInterruption(events, want != "compaction"); !strings.Contains(got, want) {
 			t.Errorf("got %q, want %q", got, want)
 		}
-		if got := describeInterruption(events[:len(events)-1]); got != "" {
+		if got := describeInterruption(events[:len(events)-1], want != "compaction"); got != "" {
 			t.Errorf("got %q before the interruption", got)
 		}
 	}

@@ -81,7 +81,7 @@ func (f Folder) newJudgement(verdict verify.Verdict, ev storedEvidence) (Judgeme
 	result.Report = f.completed(result.Report)
 	if r := &result.Report; r.Interruption == "" && r.Spec.Interrupt == "" { // earlier releases only logged it
 		events, _ := ReadEvents(f.Events()) // the verdict does not depend on the log
-		r.Interruption = describeInterruption(events)
+		r.Interruption = describeInterruption(events, r.Spec.During == "restore")
 	}
 	if measured := result.Report.Clients; measured != nil {
 		result.Report = f.WithClients(result.Report, measured.Measurements)

@@ -20,7 +20,7 @@ func (run *runRecord) noteBlockedLessor(failures []Failure) {
 		since = s.Steps[len(s.Steps)-2].StartedAt
 	}
 	for i, f := range failures {
-		if f.Kind != verify.LeaseEarly || !strings.Contains(f.Text, "was revoked too early") {
+		if f.code != verify.CodeRevokedEarly {
 			continue
 		}
 		for _, log := range run.logs {

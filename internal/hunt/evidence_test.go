@@ -15,17 +15,18 @@ import (
 func TestDifferentDeadFindingsGetTheirOwnIssues(t *testing.T) {
 	h := New(nil)
 	for i, c := range []struct {
-		text string
-		want Class
+		number     int
+		step, text string
+		want       Class
 	}{
-		{"step 3 (line 9, add: m9): wait for the cluster to promote m9: the learner is not ready", Fresh},
-		{"step 7 (line 13, add: m4): wait for the cluster to promote m4: the learner is not ready", Repeated},
-		{"step 7 (line 13, replace: m2): wait for the cluster to promote m2: the learner is not ready", Fresh},
-		{"step 3 (line 9, add: m9): wait for a leader: no member responds", Fresh},
-		{"step 3 (line 9, add: m9): wait for a leader: no member responds\nwarn: slow disk", Reworded},
-		{"step 4 (line 10, add: m9): wait for a leader: no member responds\nwarn: slow disk", Repeated},
+		{3, "add: m9", "wait for the cluster to promote m9: the learner is not ready", Fresh},
+		{7, "add: m4", "wait for the cluster to promote m4: the learner is not ready", Repeated},
+		{7, "replace: m2", "wait for the cluster to promote m2: the learner is not ready", Fresh},
+		{3, "add: m9", "wait for a leader: no member responds", Fresh},
+		{3, "add: m9", "wait for a leader: no member responds\nwarn: slow disk", Reworded},
+		{4, "add: m9", "wait for a leader: no member responds\nwarn: slow disk", Repeated},
 	} {
-		r := failed(t, "", verify.Finding{Kind: verify.Dead, Text: c.text})
+		r := failedAfter(t, c.number, c.step, verify.Finding{Kind: verify.Dead, Text: c.text})
 		r.Number = i + 1
 		if got := add(t, h, r); got != c.want {
 			t.Errorf("%q: got class %d, want %d", c.text, got, c.want)

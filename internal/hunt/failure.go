@@ -28,6 +28,9 @@ type Failure struct {
 	Member string
 	// Stack is the zero value unless a member has crashed.
 	Stack exitcause.Stack
+	code  verify.Code
+	// step is the position in a scenario with which Text starts, and keyword is that step's. Both may be empty.
+	step, keyword string
 	// node is the node whose log contains Stack.
 	node string
 	// before is what the process logged before Stack.
@@ -62,6 +65,7 @@ func Failures(r report.Report) []Failure {
 	failures := run.failures()
 	for i := range failures {
 		failures[i].run = run
+		failures[i].keyword = report.StepKeyword(r, failures[i].step)
 	}
 	return failures
 }
@@ -69,11 +73,11 @@ func Failures(r report.Report) []Failure {
 func (run *runRecord) failures() (failures []Failure) {
 	r := run.report
 	if r.Result() == report.NoVerdict {
-		return []Failure{{Kind: kindNoVerdict, Text: whyNoVerdict(r)}}
+		return []Failure{noVerdict(r)}
 	}
 	for _, f := range r.Verdict.Findings {
 		if f.Outcome == verify.Damaged {
-			failures = append(failures, Failure{Kind: f.Kind, Text: f.Text, Member: f.Member})
+			failures = append(failures, Failure{Kind: f.Kind, Text: f.Text, Member: f.Member, code: f.Code, step: f.Parts.Step})
 		}
 	}
 	if slices.ContainsFunc(failures, func(f Failure) bool { return f.Kind == verify.Ended }) {
@@ -94,11 +98,11 @@ func (run *runRecord) failures() (failures []Failure) {
 	return failures
 }
 
-func whyNoVerdict(r report.Report) string {
+func noVerdict(r report.Report) Failure {
 	if r.Failure == "" && len(r.Verdict.Findings) > 0 {
-		return r.Verdict.Findings[0].Text
+		return Failure{Kind: kindNoVerdict, Text: r.Verdict.Findings[0].Text, step: r.Verdict.Findings[0].Parts.Step}
 	}
-	return cmp.Or(r.Failure, "a target or the --verify script has no result")
+	return Failure{Kind: kindNoVerdict, Text: cmp.Or(r.Failure, "a target or the --verify script has no result"), step: r.FailureParts.Step}
 }
 
 // memberLog is the log of one node. A member has a new node after each restore.
@@ -199,7 +203,7 @@ func (f Failure) Key() string {
 		return string(f.Kind) + ": " + pattern(f.Stack.Message) + ": " + strings.Join(frames[:min(len(frames), keyFrames)], " ")
 	}
 	if f.Kind == verify.Dead {
-		return string(f.Kind) + ": " + stepKeyword(f.Text) + ": " + pattern(f.summary())
+		return string(f.Kind) + ": " + f.keyword + ": " + pattern(f.summary())
 	}
 	if !slices.Contains([]verify.Kind{verify.Ended, kindTarget, kindNoVerdict}, f.Kind) {
 		return string(f.Kind)
@@ -214,33 +218,25 @@ func (f Failure) Key() string {
 
 // wording is equal for failures whose messages differ only in numbers, names and quoted text.
 func (f Failure) wording() string {
-	return pattern(cmp.Or(f.Stack.Message, position.ReplaceAllString(strings.TrimSpace(f.Text), "")))
+	return pattern(cmp.Or(f.Stack.Message, f.withoutStep()))
 }
 
-// stepKeyword returns the keyword of the step with which a text starts, or "".
-func stepKeyword(text string) string {
-	if match := keywordInPosition.FindStringSubmatch(text); match != nil {
-		return match[1]
-	}
-	return ""
+// withoutStep returns the text without the position in a scenario.
+func (f Failure) withoutStep() string {
+	return strings.TrimPrefix(strings.TrimSpace(f.Text), f.step+": ")
 }
-
-var keywordInPosition = regexp.MustCompile(`^(?:after )?step \d+ \((?:line \d+, )?([a-z-]+)`)
 
 // summary describes the failure in one line.
 func (f Failure) summary() string {
 	if f.Stack.Message != "" {
 		return f.Stack.Message
 	}
-	lines := strings.Split(position.ReplaceAllString(strings.TrimSpace(f.Text), ""), "\n")
+	lines := strings.Split(f.withoutStep(), "\n")
 	if f.Kind == verify.Ended { // the first line has only the exit code
 		return lines[len(lines)-1]
 	}
 	return lines[0]
 }
-
-// position matches the step of a scenario with which a text starts, and the members' builds at that step.
-var position = regexp.MustCompile(`^(after )?(step \d+ \([^()]*\)|the last step|the start of the scenario)(, with m\d.*?)?: `)
 
 // variable matches what differs between occurrences of a finding: quoted text, details in parentheses, and words with a digit or a slash.
 var variable = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|\([^()]*\)|\S*[0-9/]\S*`)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/scenario"
+	"github.com/etcd-drill/etcd-drill/internal/sys/problem"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
@@ -79,8 +80,9 @@ func TestFlagsOfEveryKindMatchSteps(t *testing.T) {
 
 func TestFindingsAtDifferentStepsAreGrouped(t *testing.T) {
 	h := New(nil)
-	for i, text := range []string{"after step 3 (line 9, kill: {members: m1, during: save}): ", "after the last step: ", ""} {
-		r := failed(t, "", verify.Finding{Kind: verify.Ended, Text: text + "m1 exited unexpectedly with code 1"})
+	for i, step := range []string{"after step 3 (line 9, kill: {members: m1, during: save})", "after the last step", ""} {
+		text := strings.TrimPrefix(step+": m1 exited unexpectedly with code 1", ": ")
+		r := failed(t, "", verify.Finding{Kind: verify.Ended, Text: text, Parts: problem.Parts{Step: step}})
 		r.Number = i + 1
 		add(t, h, r)
 	}

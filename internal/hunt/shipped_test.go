@@ -80,7 +80,7 @@ func TestShippedEntriesHideNoDefectInAScenario(t *testing.T) {
 		steps   string
 	}{
 		"old-leader-revokes": {
-			verify.Finding{Kind: verify.LeaseEarly, Text: "lease 7 (TTL 2s) was revoked too early"}, "pause: m2; heal: all; hang-disk: leader",
+			verify.Finding{Kind: verify.LeaseEarly, Code: verify.CodeRevokedEarly}, "pause: m2; heal: all; hang-disk: leader",
 		},
 		"keepalive-ignored": {
 			verify.Finding{Kind: verify.LeaseEarly, Text: "although the lease was kept alive"}, "pause: leader; heal: all",
@@ -103,7 +103,7 @@ func TestOnlyABlockedLessorExcusesAnEarlyRevocation(t *testing.T) {
 		strings.Replace(blocked, "5.021239106s", "150ms", 1): Fresh,
 		strings.Replace(blocked, "19:39:39", "19:39:20", 1):  Fresh, // an earlier stall
 	} {
-		finding := verify.Finding{Kind: verify.LeaseEarly, Text: "lease 7 (TTL 2s) was revoked too early"}
+		finding := verify.Finding{Kind: verify.LeaseEarly, Code: verify.CodeRevokedEarly, Text: "lease 7 is gone"}
 		r := failedSequence(t, "--members 3", "hang-disk: leader; wait: 4s; heal: all", finding)
 		r.Report.Scenario.Steps[1].StartedAt = time.Date(2026, 12, 31, 19, 39, 35, 0, time.UTC)
 		if err := writeFile(artifacts.Folder(r.Report.Folder).EtcdLog("m1"), log); err != nil {

@@ -66,23 +66,19 @@ func (r Report) avoidableLosses() []AvoidableLoss {
 // hazards returns the verdict's hazards, without those about an external recovery that the answers already cover.
 func (r Report) hazards() []verify.Finding {
 	if r.Runbook == nil {
-		return slices.DeleteFunc(slices.Clone(r.Verdict.Hazards), r.Plan.warnsOfAlarm)
+		return slices.DeleteFunc(slices.Clone(r.Verdict.Hazards), r.warnsOfAlarm)
 	}
 	explainsLoss := len(r.avoidableLosses()) > 0 || r.uncountedLoss() != ""
 	return slices.DeleteFunc(slices.Clone(r.Verdict.Hazards), func(f verify.Finding) bool {
-		problem, _, _ := strings.Cut(f.Text, ". ")
-		isNewerBackup := r.Runbook.Better != nil && strings.HasPrefix(f.Text, r.Runbook.Better.Name)
-		repeatsAnswer := f.Text == verify.MovedToEtcdutl && r.answerContains(problem)
-		repeatsAnswer = repeatsAnswer || r.hasOnlyReusedID() && strings.Contains(problem, "--initial-cluster-token")
-		return isNewerBackup && explainsLoss || repeatsAnswer
+		repeatsAnswer := f.Text == verify.MovedToEtcdutl && r.answerContains(verify.NoSuchCommand)
+		repeatsAnswer = repeatsAnswer || f.Text == verify.DefaultTokenWarning && r.hasOnlyReusedID()
+		return f.Code == verify.CodeNewerBackup && explainsLoss || repeatsAnswer
 	})
 }
 
-// warnsOfAlarm reports whether a hazard is about an alarm that the plan's warning already describes. p may be nil.
-func (p *Plan) warnsOfAlarm(hazard verify.Finding) bool {
-	return p != nil && slices.ContainsFunc([]string{"NOSPACE alarm", "CORRUPT alarm"}, func(alarm string) bool {
-		return strings.Contains(hazard.Text, alarm) && strings.Contains(strings.Join(p.Warnings, "\n"), alarm)
-	})
+// warnsOfAlarm reports whether a hazard is about an alarm that the plan's warning already describes, as it does in a scenario.
+func (r Report) warnsOfAlarm(hazard verify.Finding) bool {
+	return r.Scenario != nil && r.Plan != nil && slices.Contains(mapSlice(r.Plan.Disarmed, verify.AlarmCode), hazard.Code)
 }
 
 // avoidableLossLines says where the lost writes still were when the recovery began. It has no counts, which would read as further losses.

@@ -19,7 +19,7 @@ func TestDebrief(t *testing.T) {
 			Avoidable:    []AvoidableLoss{{Method: ByReplay, Writes: 30}, {Method: BySnapshot, Member: "m2", Writes: 28}},
 		},
 	}
-	r.Verdict.Hazards = []verify.Finding{{Text: "a replay has 29 revisions more than the restored backup"}}
+	r.Verdict.Hazards = []verify.Finding{{Code: verify.CodeNewerBackup, Text: "a replay has 29 revisions more than the restored backup"}}
 	text := strings.Join(r.detailLines(0), "\n")
 	if strings.Contains(text, "28") || strings.Contains(text, "29") {
 		t.Errorf("the loss of 30 writes has further numbers:\n%s", text)
@@ -40,7 +40,12 @@ func TestDebrief(t *testing.T) {
 
 func TestDisarmedAlarmHasOneWarning(t *testing.T) {
 	r := Report{Plan: &Plan{Warnings: []string{"the cluster rejected writes until the NOSPACE alarm was disarmed"}}}
-	r.Verdict.Hazards = []verify.Finding{{Text: "the backup has a NOSPACE alarm"}, {Text: "the backup has a CORRUPT alarm"}}
+	r.Plan.Disarmed = []string{"NOSPACE"}
+	r.Scenario = &Scenario{}
+	r.Verdict.Hazards = []verify.Finding{
+		{Code: verify.AlarmCode("NOSPACE"), Text: "the backup has a NOSPACE alarm"},
+		{Code: verify.AlarmCode("CORRUPT"), Text: "the backup has a CORRUPT alarm"},
+	}
 	if got := r.warnings(); len(got) != 2 || got[1] != r.Verdict.Hazards[1].Text {
 		t.Errorf("got %q, want one warning for each alarm", got)
 	}

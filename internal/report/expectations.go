@@ -23,11 +23,29 @@ func (s *Scenario) missedExpectations() (texts []string) {
 
 // position refers to the step with the given index.
 func (s *Scenario) position(i int) string {
-	step := s.Steps[i]
+	return StepPosition(i+1, s.Steps[i])
+}
+
+// StepPosition identifies a step in messages. The first step has the number 1.
+func StepPosition(number int, step ScenarioStep) string {
 	if step.Line > 0 {
-		return fmt.Sprintf("step %d (line %d, %s)", i+1, step.Line, step.Text)
+		return fmt.Sprintf("step %d (line %d, %s)", number, step.Line, step.Text)
 	}
-	return fmt.Sprintf("step %d (%s)", i+1, step.Text)
+	return fmt.Sprintf("step %d (%s)", number, step.Text)
+}
+
+// StepKeyword returns the keyword of the step that a message's position refers to, or "" if there is none.
+func StepKeyword(r Report, position string) string {
+	if r.Scenario == nil {
+		return ""
+	}
+	for i, step := range r.Scenario.Steps {
+		if strings.Contains(position, r.Scenario.position(i)) {
+			keyword, _, _ := strings.Cut(step.Text, ":")
+			return keyword
+		}
+	}
+	return ""
 }
 
 // expectationTargets returns the target for the scenario's missed expectations, if there are any.

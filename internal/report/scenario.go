@@ -157,11 +157,10 @@ func (s *Scenario) subjectText(subject string) string {
 
 // claimSuffix returns the steps that a claim covers, in parentheses, if there are several histories. The scenario may be nil.
 func (s *Scenario) claimSuffix(claim verify.Claim) string {
-	label, _, _ := strings.Cut(claim.Text, ": ")
-	if s == nil || !strings.HasPrefix(label, "history ") {
+	if s == nil || claim.History == "" {
 		return ""
 	}
-	return " (" + s.subjectText(label) + ")"
+	return " (" + s.subjectText(claim.History) + ")"
 }
 
 // lossSuffix says which loss is shown if several recoveries can have one. The scenario may be nil.

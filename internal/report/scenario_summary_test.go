@@ -29,7 +29,7 @@ func TestJUnitNamesOfScenariosAreUnique(t *testing.T) {
 	var names []string
 	for _, file := range []string{"ci/a.yaml", "ci/b.yaml"} {
 		r := asScenario(intactDrill(), file, time.Second)
-		r.Verdict.Claims = []verify.Claim{{Name: "prefix", Text: "history 1: a"}, {Name: "prefix", Text: "history 2: b"}}
+		r.Verdict.Claims = []verify.Claim{{Name: "prefix", History: "history 1"}, {Name: "prefix", History: "history 2"}}
 		junit := render(t, func(w io.Writer) error { return report.WriteJUnit(w, r) })
 		names = append(names, regexp.MustCompile(`classname="[^"]*" name="[^"]*"`).FindAllString(junit, -1)...)
 	}

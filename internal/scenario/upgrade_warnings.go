@@ -3,7 +3,8 @@ package scenario
 import (
 	"fmt"
 	"slices"
-	"strings"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/problem"
 )
 
 // RolloutWarnings describes the preconditions of etcd's guides that a step breaks, and the members whose build or flags it leaves unchanged
@@ -23,8 +24,12 @@ func (s *State) RolloutWarnings(step Step, elementary []Step, hasAuth bool) (war
 			for _, name := range s.Members() {
 				warnings = append(warnings, UnmetPreconditions(s.VersionOf(name), target, hasAuth)...)
 			}
-		case !isChanged && s.isListed(m.name, step.Target) && s.lacksBuild(m, step.Verb) == "":
-			reason, _, _ := strings.Cut(s.unfitToRestart(m), ". ") // without the remedy
+		case !isChanged && s.isListed(m.name, step.Target) && s.lacksBuild(m, step.Verb) == nil:
+			unfit := s.unfitToRestart(m)
+			if unfit == nil {
+				continue
+			}
+			reason := problem.Of(unfit).Or(unfit.Error()).Problem
 			warnings = append(warnings, fmt.Sprintf("%q skips %s, which %s. To include it, heal it first", step.String(), m.name, reason))
 		}
 	}

@@ -133,7 +133,7 @@ func (j *judge) checkBetterSource() {
 	if j.ev.Runbook == nil || j.ev.Runbook.Better == nil || j.loss.Writes == 0 {
 		return
 	}
-	j.findings.hazard("%s is newer than the restored backup", j.ev.Runbook.Better.Name)
+	j.findings.codedHazard(CodeNewerBackup, "%s is newer than the restored backup", j.ev.Runbook.Better.Name)
 }
 
 // checkRunbook records the problems of an external recovery as findings.

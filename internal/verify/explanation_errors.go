@@ -12,10 +12,11 @@ import (
 const runbookLog = "runbook.log: "
 
 // MovedToEtcdutl is the warning for a script that has run an etcdctl command which only etcdutl still has. etcdctl logs no such error.
-const MovedToEtcdutl = noSuchCommand + ". " + useEtcdutl
+const MovedToEtcdutl = NoSuchCommand + ". " + useEtcdutl
 
 const (
-	noSuchCommand = "etcdctl does not have the requested snapshot command"
+	// NoSuchCommand is the problem that MovedToEtcdutl states.
+	NoSuchCommand = "etcdctl does not have the requested snapshot command"
 	useEtcdutl    = "etcd 3.6 moved `snapshot restore` and `snapshot status` to etcdutl, so run `etcdutl snapshot restore` or " +
 		"`etcdutl snapshot status` instead"
 )
@@ -95,9 +96,9 @@ func (r ExternalRecovery) knownRemedy() string {
 func (r ExternalRecovery) describeExit() string {
 	switch logged := r.lastError(); {
 	case r.failedOnMovedCommand() && r.ExitCode == 0:
-		return noSuchCommand
+		return NoSuchCommand
 	case r.failedOnMovedCommand():
-		return fmt.Sprintf("%s, and %s exited with code %d", noSuchCommand, r.Program, r.ExitCode)
+		return fmt.Sprintf("%s, and %s exited with code %d", NoSuchCommand, r.Program, r.ExitCode)
 	case r.ExitCode != 0 && logged != "":
 		return fmt.Sprintf("%s exited with code %d after %s", r.Program, r.ExitCode, quoteLine(logged))
 	case r.ExitCode != 0:

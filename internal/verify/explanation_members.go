@@ -166,7 +166,7 @@ func (r ExternalRecovery) explainDown() *Explanation {
 // already has the member's own error.
 func (v Verdict) explainKnownCrash() *Explanation {
 	for _, f := range v.Findings {
-		bug, description := knownCrash(f.Text)
+		bug, description := knownCrash(f)
 		if bug == "" || f.Outcome != Damaged {
 			continue
 		}
@@ -181,18 +181,18 @@ func (v Verdict) explainKnownCrash() *Explanation {
 	return nil
 }
 
-// knownCrash returns the name and the description of the bug in docs/etcd-bugs whose panic the text contains, or empty strings.
-func knownCrash(text string) (name, description string) {
+// knownCrash returns the name and the description of the bug in docs/etcd-bugs whose panic the finding quotes, or empty strings.
+func knownCrash(f Finding) (name, description string) {
 	const nilPointer = "nil pointer dereference"
 	has := func(parts ...string) bool {
-		return !slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(text, part) })
+		return !slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(f.Text, part) })
 	}
 	switch {
 	case has(nilPointer, "(*backend).ForceCommit"):
 		return "removed-compacting", "a member that shuts down commits a physical compaction to its closed database"
 	case has(nilPointer, "(*baseReadTx).UnsafeRange", "auth.(*authStore)"):
 		return "auth-store-panic", "a permission check reads from a closed database"
-	case has("which it had saved after receiving a newer Raft snapshot"): // see exitcause.StaleSnapshot
+	case f.Code == CodeStaleSnapshot:
 		return "stale-snapshot", "a follower cannot restart if it has saved its own snapshot after a newer one from the leader"
 	case has("failed to update; member unknown"):
 		return "orphan-snapshot", "a crash after --force-new-cluster brings back the old member list"

@@ -190,13 +190,13 @@ func TestALoggedErrorComesFirstAndSelectsTheNextStep(t *testing.T) {
 		{0, down("m1.log: flag provided but not defined: -x"), `m1 logged "flag provided`, "this etcd version"},
 		{0, up(1, "Error: open b.db: no such file or directory"), `a.sh logged "Error: open b.db`, "Correct this path"},
 		{0, up(1, "Error: unhealthy cluster"), "the cluster is empty", "restore succeeds"},
-		{1, moved(down(runbookLog + "Error: unknown flag: --data-dir")), noSuchCommand, "`etcdutl snapshot restore`"},
-		{0, moved(func(w *world) { w.startAt(1) }), noSuchCommand, "`etcdutl snapshot restore`"},
+		{1, moved(down(runbookLog + "Error: unknown flag: --data-dir")), NoSuchCommand, "`etcdutl snapshot restore`"},
+		{0, moved(func(w *world) { w.startAt(1) }), NoSuchCommand, "`etcdutl snapshot restore`"},
 		{1, moved(down(runbookLog + "Error: something new")), "a.sh exited", "printed this error"},
-		{0, moved(unrestored("Error: unknown flag: --name")), noSuchCommand, "`etcdutl snapshot restore`"},
+		{0, moved(unrestored("Error: unknown flag: --name")), NoSuchCommand, "`etcdutl snapshot restore`"},
 		{0, unrestored("Error: something new"), `a.sh logged "Error: something new"`, "printed this error"},
 		{0, unrestored("Error: unhealthy cluster"), "the members form separate clusters", "--initial-cluster-token"},
-		{0, moved(func(w *world) { w.ev.Runbook.StillOld = []string{"m1"} }), noSuchCommand, "instead. Stop every old member"},
+		{0, moved(func(w *world) { w.ev.Runbook.StillOld = []string{"m1"} }), NoSuchCommand, "instead. Stop every old member"},
 		{2, up(7, "Error: unhealthy cluster"), "a.sh exited with code 2", "newest backup"},
 	} {
 		w := newWorld(seeded(3), ordinary)

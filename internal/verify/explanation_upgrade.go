@@ -19,13 +19,8 @@ func (s Stage) isBetween(first, end string) bool {
 	return etcdversion.CompareReleases(s.Version, first) >= 0 && etcdversion.CompareReleases(s.Version, end) < 0
 }
 
-// The parts of a finding's text by which explainKnownUpgrade recognizes it.
-const (
-	tooManyLearners  = "too many learner members in cluster" // server/etcdserver/api/membership/errors.go
-	listedAsLearner  = " as a learner instead of a voting member"
-	insteadOfPlanned = " instead of the planned "
-	notStartedYet    = "not started yet"
-)
+// tooManyLearners is etcd's error (server/etcdserver/api/membership/errors.go).
+const tooManyLearners = "too many learner members in cluster"
 
 // repairMembers is the way around all bugs that explainKnownUpgrade names. From 3.5.20 on, every member stores the complete entry of a
 // member that starts.
@@ -83,13 +78,10 @@ func (s *Scenario) explainKnownUpgrade(v Verdict) *Explanation {
 	}
 }
 
-func isRefusedStart(f Finding) bool { return strings.Contains(f.Text, tooManyLearners) }
-
-func isLostPromotion(f Finding) bool {
-	return f.Kind == Changed && strings.Contains(f.Text, listedAsLearner)
+func isRefusedStart(f Finding) bool {
+	return !IsDataKind(f.Kind) && strings.Contains(f.Text, tooManyLearners)
 }
 
-func isLostName(f Finding) bool {
-	listed, _, isWrongEntry := strings.Cut(f.Text, insteadOfPlanned)
-	return f.Kind == Changed && isWrongEntry && strings.Contains(listed, "("+notStartedYet+", ")
-}
+func isLostPromotion(f Finding) bool { return f.Code == CodeListedAsLearner }
+
+func isLostName(f Finding) bool { return f.Code == CodeListedNameless }

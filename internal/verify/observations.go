@@ -63,7 +63,8 @@ func (o Observations) judge() (findings, hazards []Finding) {
 			hazards = append(hazards, Finding{Kind: Hazard, Outcome: Intact, Member: l.Member, Text: text})
 			continue
 		}
-		findings = append(findings, l.allowForStall(Finding{Kind: LeaseEarly, Outcome: Damaged, Member: l.Member, Text: text}))
+		early := Finding{Kind: LeaseEarly, Code: CodeRevokedEarly, Outcome: Damaged, Member: l.Member, Text: text}
+		findings = append(findings, l.allowForStall(early))
 	}
 	return findings, hazards
 }

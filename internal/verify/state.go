@@ -125,7 +125,8 @@ func (j *judge) stateBaseline() *baseline {
 func (j *judge) reportInheritedState(want *baseline) {
 	if !j.isBackupCheck() { // the report of a backup check already lists disarming the alarm as a restore step
 		for _, a := range want.state.Alarms {
-			j.findings.hazard("%s has a %s alarm from member %s. A cluster restored from it rejects writes until the alarm is disarmed",
+			j.findings.codedHazard(AlarmCode(a.Type),
+				"%s has a %s alarm from member %s. A cluster restored from it rejects writes until the alarm is disarmed",
 				want.name, a.Type, a.Member)
 		}
 	}
@@ -144,28 +145,32 @@ func (j *judge) checkMemberList(m Member) {
 	j.findings.pass(CheckMemberList, m.Name, int64(len(j.ev.Roster)))
 	byID := func(a, b ledger.MemberSeat) int { return cmp.Compare(a.ID, b.ID) }
 	planned := slices.SortedFunc(slices.Values(j.ev.Roster), byID)
-	report := func(kind Kind, problem string) {
-		j.findings.fail(CheckState, Finding{Kind: kind, Member: m.Name}, "the member list of %s %s", m.Name, problem)
+	report := func(kind Kind, code Code, problem string) {
+		j.findings.fail(CheckState, Finding{Kind: kind, Code: code, Member: m.Name}, "the member list of %s %s", m.Name, problem)
 	}
 	mergeJoin(planned, m.State.Members, byID, func(want, got *ledger.MemberSeat) {
 		switch {
 		case got == nil:
-			report(Missing, "is missing planned member "+describeMember(*want))
+			report(Missing, "", "is missing planned member "+describeMember(*want))
 		case want == nil:
-			report(Stray, "contains unexpected member "+describeMember(*got))
+			report(Stray, "", "contains unexpected member "+describeMember(*got))
 		case got.Learner && !want.Learner:
-			report(Changed, "has "+describeMember(*got)+listedAsLearner)
+			report(Changed, CodeListedAsLearner, "has "+describeMember(*got)+" as a learner instead of a voting member")
 		case !got.Learner && want.Learner:
-			report(Changed, "has "+describeMember(*got)+" as a voting member instead of a learner")
+			report(Changed, "", "has "+describeMember(*got)+" as a voting member instead of a learner")
 		case got.Name != want.Name || !slices.Equal(got.PeerURLs, want.PeerURLs):
-			report(Changed, "has "+describeMember(*got)+insteadOfPlanned+describeMember(*want))
+			var code Code
+			if got.Name == "" {
+				code = CodeListedNameless
+			}
+			report(Changed, code, "has "+describeMember(*got)+" instead of the planned "+describeMember(*want))
 		}
 	})
 }
 
 // describeMember formats an entry of a member list as "ID (name, peer URLs)".
 func describeMember(m ledger.MemberSeat) string {
-	return fmt.Sprintf("%s (%s, %s)", m.ID, cmp.Or(m.Name, notStartedYet), strings.Join(m.PeerURLs, " "))
+	return fmt.Sprintf("%s (%s, %s)", m.ID, cmp.Or(m.Name, "not started yet"), strings.Join(m.PeerURLs, " "))
 }
 
 // checkAuth compares users, roles and the auth revision. etcd sets the revision to 1 when it opens a store without one

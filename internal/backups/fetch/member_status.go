@@ -27,8 +27,10 @@ type MemberStatus struct {
 	DBBytes int64
 	// List is the member list according to this member. It is nil for a learner, which does not serve the list, and if access is denied.
 	List []*pb.Member
-	// Fault is the reason why the status could not be read. Survey then sets only Endpoint, Fault and Refused.
+	// Fault is the reason why the status could not be read. Survey then sets only Endpoint, Fault, Err and Refused.
 	Fault string
+	// Err is the error behind Fault.
+	Err error
 	// Refused is set if the Fault is not ErrUnreachable, for example because of an untrusted certificate or a rejected login.
 	Refused bool
 }

@@ -80,6 +80,7 @@ func (r *errorRecorder) Read(data []byte) (int, error) {
 type format struct {
 	description      string   // completes the sentence "FILE is ..."
 	remedy           string   // tells the user what to do
+	how              string   // follows the remedy, if it needs details
 	command          string   // writes the content of FILE to standard output; empty if there is no common command
 	mayContainBackup bool     // false for formats that never hold etcd data
 	magics           []string // the possible first bytes
@@ -100,7 +101,7 @@ func encryptedFormat(tool, command string, magics ...string) format {
 func formats() []format {
 	openssl := func(flags, magic string) format {
 		f := encryptedFormat("openssl", "openssl enc -d "+flags+"-aes-256-cbc -pbkdf2 -in FILE", magic)
-		f.remedy += " with the same options that were used to encrypt it"
+		f.how = " with the same options that were used to encrypt it"
 		return f
 	}
 	return []format{
@@ -167,11 +168,11 @@ func (u *unpacker) foreignFileError(name string, head []byte) error {
 func (u *unpacker) remedy(f *format) string {
 	switch {
 	case len(u.result.Packing) > 0:
-		return "extract it from the outer archive or compressed file, then " + f.remedy
+		return "extract it from the outer archive or compressed file, then " + f.remedy + f.how
 	case f.command == "":
-		return f.remedy + " first"
+		return f.remedy + " first" + f.how
 	}
-	return f.remedy + " first: " + u.pipeCommand(strings.Replace(f.command, "FILE", u.operand(), 1))
+	return f.remedy + " first" + f.how + ": " + u.pipeCommand(strings.Replace(f.command, "FILE", u.operand(), 1))
 }
 
 // hasOnlyZeros reports whether a file contains only zero bytes, as it can after a crash or on a full disk.

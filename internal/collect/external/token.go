@@ -7,6 +7,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/harness/identity"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
 // DefaultToken is the default cluster token of etcd and etcdutl (server/embed/config.go, NewConfig). Most clusters use it, so a restore
@@ -23,11 +24,8 @@ func TokenWarnings(cluster identity.ClusterID, list []*pb.Member) []string {
 	if layout.ClusterID() != cluster {
 		return nil
 	}
-	return []string{tokenWarning}
+	return []string{verify.DefaultTokenWarning}
 }
 
-const tokenWarning = "the cluster ID was derived from the default --initial-cluster-token, so members of a different cluster with the " +
-	"same addresses could join. Use a new token for every restore"
-
 // IsTokenWarning reports whether a warning comes from TokenWarnings.
-func IsTokenWarning(warning string) bool { return warning == tokenWarning }
+func IsTokenWarning(warning string) bool { return warning == verify.DefaultTokenWarning }

@@ -82,15 +82,17 @@ func (c cluster) recoverWithoutList() (string, []Step) {
 }
 
 func (c cluster) recoveryText() string {
+	then := "restore this member"
+	if c.Host.Distribution != nil {
+		then = "save them in " + c.recovered()
+	}
 	if c.needsBackup() && c.hasRemains() {
-		return "Recover the data from the corrupt database's pages and the WAL, and restore this member. If you have a backup, set BACKUP " +
-			"to it first."
+		return "Recover the data from the corrupt database's pages and the WAL, and " + then + ". If you have a backup, set BACKUP to it first."
 	}
 	if c.needsBackup() {
-		return "Set BACKUP to your backup or to the directory of your backups. Then add the writes in any surviving WAL, and restore " +
-			"this member."
+		return "Set BACKUP to your backup or to the directory of your backups. Then add the writes in any surviving WAL, and " + then + "."
 	}
-	return "Recover every write in the surviving files, and restore this member. If you have a backup, set BACKUP to it first. It is " +
+	return "Recover every write in the surviving files, and " + then + ". If you have a backup, set BACKUP to it first. It is " +
 		"used only if it leads farther."
 }
 
@@ -126,9 +128,6 @@ func (c cluster) restoreSteps(text string) []Step {
 	clients := []string{report.StopLockHolders, report.StartLastLeaderFirst}
 	if c.User != "" || c.members.has(func(m Member) bool { return m.needsLogin }) {
 		clients = append(clients, report.RestartPasswordClients)
-	}
-	if c.Host.Distribution != nil {
-		step.Text = strings.Replace(text, "restore this member", "save them in "+c.recovered(), 1)
 	}
 	if c.hasNewAddresses() && len(c.members) > 1 {
 		clients = append(clients, "Stop etcd on the other hosts, because restore refuses while their members may have quorum.")

@@ -39,7 +39,7 @@ func (d *Drill) OpenHistory(config HistoryConfig) (*Drill, error) {
 	}
 	child, err := d.openChild(d.folder.ScenarioHistory(number), func(event artifacts.Event) {
 		if isProgress(event.Name) {
-			_ = d.events.EmitAt(event.At, event.Name, "%s", event.Text) // closing the log reports a failure
+			_ = d.events.Log(event) // closing the log reports a failure
 		}
 	})
 	if err != nil {

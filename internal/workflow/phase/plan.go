@@ -57,5 +57,5 @@ func (d *Drill) SavePlan(plan recovery.Plan, err error) (recovery.Plan, error) {
 	if err := os.WriteFile(d.folder.Plan(), []byte(spec.PlanText(plan)), 0o600); err != nil {
 		return recovery.Plan{}, fmt.Errorf("write plan: %w", err)
 	}
-	return plan, d.events.Emit(artifacts.EventPlanned, "%s, cluster %s", plan.Route, plan.ClusterID)
+	return plan, d.events.Log(artifacts.PlanEvent(plan))
 }
