@@ -19,15 +19,6 @@ func (d *Drill) Plan(source recovery.Source, down *Down, token identity.Token) (
 	return d.SavePlan(recovery.NewPlan(source, down.Layout(), token, append(opts, recovery.WithBump(d.spec.BumpRevision))...))
 }
 
-// PlanSeed plans to restore only the first member and then add the others to it. It returns the same errors as Plan.
-func (d *Drill) PlanSeed(source recovery.Source, down *Down, token identity.Token) (recovery.Plan, error) {
-	opts, err := d.RestoreOptions()
-	if err != nil {
-		return recovery.Plan{}, err
-	}
-	return d.SavePlan(recovery.NewSeedPlan(source, down.Layout(), token, opts...))
-}
-
 // RestoreOptions returns the options of every plan that restores a backup.
 func (d *Drill) RestoreOptions() ([]recovery.PlanOption, error) {
 	opts, err := spec.RestoreOptions(d.spec, d.Places(), d.restoreEtcd.Version)
@@ -42,11 +33,6 @@ func (d *Drill) PlanForce(down *Down, survivor string) (recovery.Plan, error) {
 // PlanReplace plans to replace the victims of an outage in which the cluster kept its quorum.
 func (d *Drill) PlanReplace(outage *Outage) (recovery.Plan, error) {
 	return d.SavePlan(recovery.NewReplacePlan(outage.Cluster.Layout(), outage.Victims, recovery.WithPlaces(d.Places())))
-}
-
-// PlanRestart plans to restart the victims of an outage on their own data.
-func (d *Drill) PlanRestart(outage *Outage) (recovery.Plan, error) {
-	return d.SavePlan(recovery.NewRestartPlan(outage.Cluster.Layout(), outage.Victims, outage.Survivors, recovery.WithPlaces(d.Places())))
 }
 
 // SavePlan takes the results of a plan constructor and writes the plan to the run directory.
