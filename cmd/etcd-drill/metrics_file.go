@@ -14,6 +14,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
 	"github.com/etcd-drill/etcd-drill/internal/sys/problem"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
@@ -94,7 +95,7 @@ func holdsMetrics(path string) (bool, error) {
 	case !info.Mode().IsRegular() || info.Size() > maxMetricsSize:
 		return false, errNotMetrics
 	}
-	text, err := os.ReadFile(path)
+	text, err := bounded.ReadFile(path, bounded.Record)
 	if err != nil || len(text) == 0 {
 		return false, err
 	}

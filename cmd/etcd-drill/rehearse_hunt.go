@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"time"
@@ -16,6 +15,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/hunt/explore"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
+	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
+	"github.com/etcd-drill/etcd-drill/internal/sys/filetree"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
@@ -46,7 +47,7 @@ func (h *huntFlags) newHunt(flags *pflag.FlagSet) (*hunt.Hunt, error) {
 	if !flags.Changed("known") {
 		return hunt.New(nil), nil
 	}
-	text, err := os.ReadFile(h.known)
+	text, err := bounded.ReadFile(h.known, bounded.Text)
 	if err != nil {
 		return nil, usage(fmt.Errorf("read --known: %w", err))
 	}
@@ -154,5 +155,5 @@ func (r *replayer) replayOne(ctx context.Context, s spec.Spec, goals drill.Goals
 	}
 	r.runs = append(r.runs, report.Report{RunID: result.RunID, Folder: result.Folder})
 	failures := hunt.Failures(result)
-	return failures, errors.Join(err, context.Cause(ctx), os.RemoveAll(result.Folder))
+	return failures, errors.Join(err, context.Cause(ctx), filetree.RemoveAll(result.Folder))
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"runtime"
 	"slices"
 
@@ -16,6 +15,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/hunt/explore"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
+	"github.com/etcd-drill/etcd-drill/internal/sys/filetree"
 )
 
 // The defaults for a crash point. A single writer makes the same writes in every run, so the member's files are nearly the same too.
@@ -157,7 +157,7 @@ func (e *exploration) rehearsePoint(ctx context.Context, point explore.Rehearsal
 		if !o.recorded.Missed || o.report.Result() != report.NoVerdict || o.err != nil || attempt == maxPointAttempts {
 			return o
 		}
-		if err := os.RemoveAll(opts.Folder); err != nil {
+		if err := filetree.RemoveAll(opts.Folder); err != nil {
 			return outcome{err: err}
 		}
 	}

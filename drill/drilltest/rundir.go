@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/etcd-drill/etcd-drill/internal/sys/filetree"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
@@ -68,5 +69,5 @@ func (d runDir) close(failed bool) error {
 	if failed && d.exists() {
 		return nil
 	}
-	return os.RemoveAll(d.temp)
+	return filetree.RemoveAll(d.temp)
 }

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
 )
 
 // Linked describes an etcd that is embedded in a binary; see package linked. The zero value means that there is none.
@@ -46,7 +48,7 @@ func (l Linked) install(dir string, link func(binary, path string) error) error 
 }
 
 func copyBinary(from, to string) error {
-	binary, err := os.ReadFile(from)
+	binary, err := bounded.ReadFile(from, bounded.Binary)
 	if err != nil {
 		return err
 	}

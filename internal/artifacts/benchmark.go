@@ -14,6 +14,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/report/benchreport"
+	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
@@ -66,7 +67,7 @@ func (f Folder) RenderBenchmark(b benchreport.Benchmark, file string) error {
 
 // ReadBenchmark reads a stored benchmark, and checks that it can be analyzed. If a part of it has been lost, its Failure says so.
 func (f Folder) ReadBenchmark() (b benchreport.Benchmark, err error) {
-	text, err := os.ReadFile(f.benchmark())
+	text, err := bounded.ReadFile(f.benchmark(), bounded.Record)
 	if err != nil {
 		return b, err
 	}

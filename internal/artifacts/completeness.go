@@ -6,12 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
@@ -107,7 +107,7 @@ func (f Folder) contradictionOf(j Judgement) string {
 		}
 	}
 	if j.Report.Scenario != nil {
-		text, err := os.ReadFile(f.Scenario())
+		text, err := bounded.ReadFile(f.Scenario(), bounded.Record)
 		if err != nil {
 			return describeLoss("the run", filepath.Base(f.Scenario()))
 		}
@@ -144,7 +144,7 @@ func (f Folder) storedTestCases() []testCase {
 	var suite struct {
 		Cases []testCase `xml:"testcase"`
 	}
-	text, err := os.ReadFile(f.junit())
+	text, err := bounded.ReadFile(f.junit(), bounded.Record)
 	if err != nil || xml.Unmarshal(text, &suite) != nil {
 		return nil
 	}

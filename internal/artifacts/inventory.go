@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
@@ -166,7 +167,7 @@ func (f Folder) findLost(ev *storedEvidence) error {
 		ev.Lost = []string{inventoryField}
 		return nil
 	}
-	text, err := os.ReadFile(f.Evidence())
+	text, err := bounded.ReadFile(f.Evidence(), bounded.Record)
 	if err != nil {
 		return err
 	}

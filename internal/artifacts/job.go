@@ -10,6 +10,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/sys/filelock"
+	"github.com/etcd-drill/etcd-drill/internal/sys/filetree"
 )
 
 // jobMarker returns the path of the file that exists until a backup job has finished. The job holds a lock on it.
@@ -46,7 +47,7 @@ func (j *Job) DiscardEvidence() error {
 		if path == j.folder.jobMarker() || path == j.folder.Events() {
 			return nil
 		}
-		return os.RemoveAll(path)
+		return filetree.RemoveAll(path)
 	})
 	return err
 }
@@ -94,7 +95,7 @@ func TrimJobs(dir, backupDir string, limits JobLimits) error {
 		case i >= limits.Results:
 			// The report goes last, because it identifies the run if the removal has to be repeated.
 			if err = f.KeepOnlyResult(); err == nil {
-				err = os.RemoveAll(run.Folder)
+				err = filetree.RemoveAll(run.Folder)
 			}
 			errs = append(errs, err)
 		case newer[run.Result] > limits.Evidence && exists(f.Events()):

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
 )
 
 // WriteJSON writes a value as indented JSON, replacing the file if it exists.
@@ -18,7 +20,7 @@ func WriteJSON(path string, value any) error {
 
 // ReadJSON decodes a JSON file into value.
 func ReadJSON(path string, value any) error {
-	text, err := os.ReadFile(path)
+	text, err := bounded.ReadFile(path, bounded.Record)
 	if err != nil {
 		return err
 	}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"os"
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -16,6 +15,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/internal/ledger/ledgerfile"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+	"github.com/etcd-drill/etcd-drill/internal/sys/filetree"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 	"github.com/etcd-drill/etcd-drill/recovery"
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
@@ -165,7 +165,7 @@ func (r Reader) readMember(ctx context.Context, m *harness.Member, at ReadPoint,
 	member.Revision = result.Revision
 	historyPath, keyspacePath := r.dataFiles(m.Name())
 	if errors.Is(err, ErrBehind) {
-		return member, errors.Join(os.RemoveAll(historyPath), os.RemoveAll(keyspacePath))
+		return member, errors.Join(filetree.RemoveAll(historyPath), filetree.RemoveAll(keyspacePath))
 	}
 	if err == nil && historyGone && result.HashFrom >= at.Revision {
 		err = fmt.Errorf("the member was compacted at revision %d, so neither its history nor its hash can be compared with the backup",

@@ -11,6 +11,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
+	"github.com/etcd-drill/etcd-drill/internal/sys/filetree"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 	"github.com/etcd-drill/etcd-drill/recovery"
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
@@ -88,7 +89,7 @@ func (r Reader) closestBackup(
 	if err != nil {
 		return best, err
 	}
-	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+	defer func() { err = errors.Join(err, filetree.RemoveAll(dir)) }()
 	client, err := Dial(ctx, m, harness.Patient)
 	if err != nil {
 		return best, err

@@ -11,6 +11,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/sys/filetree"
 	"github.com/etcd-drill/etcd-drill/recovery"
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
@@ -96,7 +97,7 @@ func (r Reader) matchBackup(
 	if err != nil {
 		return source, bump, false, err
 	}
-	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+	defer func() { err = errors.Join(err, filetree.RemoveAll(dir)) }()
 	// HashKV depends on the compaction revision from which it is computed. If hashRevision has itself been compacted, etcd can return a
 	// hash that it stored before that compaction. The backup must therefore be hashed from the compaction revision in this response, which
 	// can differ from the member's current one.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"time"
 
@@ -16,6 +15,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/etcd/keypage"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/internal/ledger/ledgerfile"
+	"github.com/etcd-drill/etcd-drill/internal/sys/filetree"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 	"github.com/etcd-drill/etcd-drill/recovery"
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
@@ -37,7 +37,7 @@ func (r Reader) Source(ctx context.Context, src recovery.Source, evidence *verif
 		extraction.PageStarts = r.pageStartsFile()
 	}
 	for _, path := range []string{history, keyspace, extraction.Leases, extraction.State, r.pageStartsFile()} {
-		if err := os.RemoveAll(path); err != nil {
+		if err := filetree.RemoveAll(path); err != nil {
 			return recovery.Contents{}, err
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/etcd/exitcause"
 	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
@@ -48,7 +49,7 @@ type runRecord struct {
 }
 
 func readRun(r report.Report) *runRecord {
-	differences, _ := os.ReadFile(lastHistory(r).Divergence()) // most runs have no such file
+	differences, _ := bounded.ReadFile(lastHistory(r).Divergence(), bounded.Record) // most runs have no such file
 	run := &runRecord{report: r, logs: readLogs(r.Folder), differences: string(differences)}
 	if r.Spec.InterruptAt != "" {
 		run.crash = describeCrash(artifacts.Folder(r.Folder))
@@ -130,7 +131,7 @@ func readLogs(runDir string) (logs []memberLog) {
 	f := artifacts.Folder(runDir)
 	nodes, _ := os.ReadDir(f.Members())
 	for _, node := range nodes {
-		if text, err := os.ReadFile(f.EtcdLog(node.Name())); err == nil {
+		if text, err := bounded.ReadFile(f.EtcdLog(node.Name()), bounded.Record); err == nil {
 			logs = append(logs, memberLog{node: node.Name(), lines: strings.Split(strings.TrimRight(string(text), "\n"), "\n")})
 		}
 	}

@@ -3,7 +3,6 @@ package spec
 import (
 	"context"
 	"fmt"
-	"os"
 	"runtime"
 	"slices"
 	"strconv"
@@ -14,6 +13,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/scenario"
+	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
 )
 
 // NeedsQuietMachine reports whether the result of a scenario depends on time, so that other clusters on the machine could change it.
@@ -40,7 +40,7 @@ func FitTogether(dir string, specs []Spec) bool {
 // WithinContainerLimit caps an amount of memory at the limit of the container that runs this process. The page cache counts toward it.
 func WithinContainerLimit(bytes uint64) uint64 {
 	for _, path := range []string{"/sys/fs/cgroup/memory.max", "/sys/fs/cgroup/memory/memory.limit_in_bytes"} {
-		text, _ := os.ReadFile(path) // without the file, there is no limit
+		text, _ := bounded.ReadFile(path, bounded.Text) // without the file, there is no limit
 		if limit, err := strconv.ParseUint(strings.TrimSpace(string(text)), 10, 64); err == nil {
 			bytes = min(bytes, limit)
 		}
@@ -68,11 +68,11 @@ func IdleCPUs(ctx context.Context, interval time.Duration) float64 {
 // containerCPUTime returns the CPU time that this container, or else this machine, has used. It returns 0 without cgroups.
 func containerCPUTime() time.Duration {
 	var used time.Duration
-	text, _ := os.ReadFile("/sys/fs/cgroup/cpu.stat") // exists only with cgroup v2
+	text, _ := bounded.ReadFile("/sys/fs/cgroup/cpu.stat", bounded.Text) // exists only with cgroup v2
 	if _, err := fmt.Sscanf(string(text), "usage_usec %d", &used); err == nil {
 		return used * time.Microsecond
 	}
-	text, _ = os.ReadFile("/sys/fs/cgroup/cpuacct/cpuacct.usage") // exists only with cgroup v1
+	text, _ = bounded.ReadFile("/sys/fs/cgroup/cpuacct/cpuacct.usage", bounded.Text) // exists only with cgroup v1
 	if _, err := fmt.Sscan(string(text), &used); err != nil {
 		return 0
 	}

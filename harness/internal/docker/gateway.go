@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"github.com/moby/moby/client"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
 )
 
 // fixGateways returns a client option that repairs invalid gateway addresses in network responses, which the client would fail to decode.
@@ -19,7 +21,7 @@ func fixGateways() client.Opt {
 		if response.Request == nil || !strings.Contains(response.Request.URL.Path, "/networks") || response.Body == nil {
 			return
 		}
-		text, err := io.ReadAll(response.Body)
+		text, err := bounded.ReadAll(response.Body, bounded.Record)
 		_ = response.Body.Close()
 		text = invalidGateway.ReplaceAll(text, []byte(`"Gateway":"${address}"`))
 		// The hook cannot return an error, so a read error is passed on to the client at the end of the body.

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"os"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/filetree"
 )
 
 // hasLinked reports whether etcd selects the embedded build and that build can run on this engine.
@@ -21,7 +23,7 @@ func (r *Runtime) loadLinked(ctx context.Context) (ref string, err error) {
 	if err != nil {
 		return "", err
 	}
-	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+	defer func() { err = errors.Join(err, filetree.RemoveAll(dir)) }()
 	if err := r.cfg.Linked.Install(dir); err != nil {
 		return "", err
 	}

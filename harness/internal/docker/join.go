@@ -4,10 +4,11 @@ import (
 	"context"
 	"errors"
 	"net"
-	"os"
 	"regexp"
 
 	"github.com/moby/moby/client"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
 )
 
 // containerIDPattern extracts the current container's ID from its mount table. Engines mount /etc/hostname from a directory that is
@@ -16,7 +17,7 @@ var containerIDPattern = regexp.MustCompile(`containers/(?P<id>[0-9a-f]{64})/\S*
 
 // currentContainerID returns the ID of the container that this process runs in, or "" if it does not run in one.
 func currentContainerID() string {
-	mounts, _ := os.ReadFile("/proc/self/mountinfo") // exists only on Linux
+	mounts, _ := bounded.ReadFile("/proc/self/mountinfo", bounded.Record) // exists only on Linux
 	if match := containerIDPattern.FindSubmatch(mounts); match != nil {
 		return string(match[containerIDPattern.SubexpIndex("id")])
 	}

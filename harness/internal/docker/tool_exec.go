@@ -16,6 +16,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
 )
 
 const (
@@ -89,7 +90,7 @@ func (r *Runtime) exec(ctx context.Context, container string, options client.Exe
 		_, _ = io.WriteString(terminal.Conn, quitKey) // fails if the command has already exited
 		time.AfterFunc(quitTimeout, terminal.Close)
 	})()
-	output, err := io.ReadAll(terminal.Reader)
+	output, err := bounded.ReadAll(terminal.Reader, bounded.Record)
 	if ctx.Err() != nil {
 		return output, context.Cause(ctx)
 	}

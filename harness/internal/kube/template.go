@@ -3,11 +3,12 @@ package kube
 import (
 	"fmt"
 	"maps"
-	"os"
 	"reflect"
 	"slices"
 
 	"sigs.k8s.io/yaml"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
 )
 
 // readTemplate reads a partial pod manifest in YAML or JSON. It returns nil if path is empty. Unknown fields are rejected later, by the API
@@ -16,7 +17,7 @@ func readTemplate(path string) (template fields, err error) {
 	if path == "" {
 		return nil, nil
 	}
-	text, err := os.ReadFile(path)
+	text, err := bounded.ReadFile(path, bounded.Text)
 	if err == nil {
 		err = yaml.UnmarshalStrict(text, &template)
 	}

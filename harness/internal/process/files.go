@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/filetree"
 )
 
 // filesName is the directory that holds NodeSpec.Files. It is next to the data directory, so that its relative path is the same for every
@@ -29,7 +31,7 @@ func (d *disk) writeFiles(files map[string][]byte) error {
 }
 
 func (d *disk) removeFiles() error {
-	if err := os.RemoveAll(d.files()); err != nil {
+	if err := filetree.RemoveAll(d.files()); err != nil {
 		return fmt.Errorf("remove node files: %w", err)
 	}
 	return nil

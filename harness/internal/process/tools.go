@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/harness/release"
+	"github.com/etcd-drill/etcd-drill/internal/sys/filetree"
 	"github.com/etcd-drill/etcd-drill/internal/sys/glob"
 	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
@@ -73,7 +74,7 @@ func removeStaleLinks(cacheDir, prefix string) {
 			continue
 		}
 		if _, err := os.Stat(link); errors.Is(err, fs.ErrNotExist) {
-			_ = os.RemoveAll(filepath.Dir(link))
+			_ = filetree.RemoveAll(filepath.Dir(link))
 		}
 	}
 }

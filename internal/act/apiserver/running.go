@@ -6,6 +6,8 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
 )
 
 const procDir = "/proc"
@@ -19,7 +21,7 @@ var rootServerStatus = regexp.MustCompile(`(?s)\AName:\t` + binaryName + `\n.*\n
 func runningBinary(proc string) string {
 	processes, _ := filepath.Glob(filepath.Join(proc, "[0-9]*")) // the pattern is valid
 	for _, dir := range processes {
-		status, err := os.ReadFile(filepath.Join(dir, "status"))
+		status, err := bounded.ReadFile(filepath.Join(dir, "status"), bounded.Record)
 		if err != nil || !rootServerStatus.Match(status) { // the process may have exited
 			continue
 		}
@@ -48,11 +50,11 @@ var staticPodCgroup = regexp.MustCompile(
 // name. Only the node's administrator can create a static pod, so such a binary is safe to run as root. dir is the process's directory in
 // /proc, and root is the root directory.
 func isNodeServer(root, dir string) bool {
-	status, _ := os.ReadFile(filepath.Join(dir, "status")) // the process may have exited
+	status, _ := bounded.ReadFile(filepath.Join(dir, "status"), bounded.Record) // the process may have exited
 	if !rootServerStatus.Match(status) {
 		return false
 	}
-	cgroups, _ := os.ReadFile(filepath.Join(dir, "cgroup"))
+	cgroups, _ := bounded.ReadFile(filepath.Join(dir, "cgroup"), bounded.Record)
 	match := staticPodCgroup.FindSubmatch(cgroups)
 	if match == nil {
 		return false

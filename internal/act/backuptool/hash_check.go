@@ -11,6 +11,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/etcd/restoreargs"
+	"github.com/etcd-drill/etcd-drill/internal/sys/filetree"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
@@ -75,7 +76,7 @@ func (r Runner) tryRestore(
 	if err != nil {
 		return verify.RestoreAttempt{}, err
 	}
-	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+	defer func() { err = errors.Join(err, filetree.RemoveAll(dir)) }()
 	path := filepath.Join(dir, fileName)
 	if err := copyChecked(ctx, source, path); err != nil {
 		return verify.RestoreAttempt{}, err

@@ -18,6 +18,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/collect"
 	"github.com/etcd-drill/etcd-drill/internal/etcd/exitcause"
+	"github.com/etcd-drill/etcd-drill/internal/sys/filetree"
 )
 
 // fileName is the snapshot's name in a tool's working directory.
@@ -57,7 +58,7 @@ func (r Runner) Save(ctx context.Context, path string, timeout time.Duration) (r
 	if err != nil {
 		return requested, err
 	}
-	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+	defer func() { err = errors.Join(err, filetree.RemoveAll(dir)) }()
 	env, err := r.writeCredentials(dir)
 	if err != nil {
 		return requested, err

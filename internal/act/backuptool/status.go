@@ -20,6 +20,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/act/ownrecovery"
 	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdversion"
+	"github.com/etcd-drill/etcd-drill/internal/sys/filetree"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
@@ -35,7 +36,7 @@ func (r Runner) Status(ctx context.Context, build harness.Prepared, source recov
 	if err != nil {
 		return nil, err
 	}
-	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+	defer func() { err = errors.Join(err, filetree.RemoveAll(dir)) }()
 	path := filepath.Join(dir, fileName)
 	status := &verify.SnapshotStatus{Command: restoreTool(build) + " snapshot status --write-out=json " + fileName}
 	if err := copyChecked(ctx, source, path); err != nil {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/etcd/exitcause"
+	"github.com/etcd-drill/etcd-drill/internal/sys/filetree"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
@@ -53,7 +54,7 @@ func (r Runner) Try(ctx context.Context, name string, build harness.Prepared, so
 	}
 	result.Problem = t.problem
 	result.Kept = !t.hasEnded()
-	return result, errors.Join(t.err, os.RemoveAll(dir))
+	return result, errors.Join(t.err, filetree.RemoveAll(dir))
 }
 
 // trial is the test of one promise, in a directory with a copy of the snapshot. It ends at its first error or problem. From then on, it

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path"
 
+	"github.com/etcd-drill/etcd-drill/internal/sys/filetree"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
@@ -99,7 +100,7 @@ func restoreCorrupt(ctx context.Context, t *trial) {
 		t.must(os.Truncate(t.path(fileName), info.Size()-1))
 	}
 	t.refuse(ctx, t.restore("truncated"))
-	t.must(os.RemoveAll(t.path(fileName)))
+	t.must(filetree.RemoveAll(t.path(fileName)))
 	t.refuse(ctx, t.restore("missing")+" --skip-hash-check")
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/act/admin"
 	"github.com/etcd-drill/etcd-drill/internal/collect"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
@@ -43,7 +44,7 @@ func (t *trial) useMember() {
 // expectValidSnapshot expects a file that ends with the hash of its other bytes, and no partial file.
 func (t *trial) expectValidSnapshot() {
 	t.expectFile(fileName)
-	content, err := os.ReadFile(t.path(fileName))
+	content, err := bounded.ReadFile(t.path(fileName), bounded.Binary)
 	t.must(err)
 	hash := sha256.Sum256(content[:max(len(content)-sha256.Size, 0)])
 	t.expect(bytes.HasSuffix(content, hash[:]), "reported success for a file that does not end with its hash")

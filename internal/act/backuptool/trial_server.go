@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"net"
-	"os"
 	"slices"
 	"time"
 
@@ -15,6 +14,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
 )
 
 // streamEnd is how a snapshotServer ends its streams.
@@ -72,7 +72,7 @@ func (t *trial) withServer(ctx context.Context, end streamEnd, use func(url stri
 	if t.must(err); err != nil {
 		return
 	}
-	snapshot, err := os.ReadFile(t.source.Path)
+	snapshot, err := bounded.ReadFile(t.source.Path, bounded.Binary)
 	t.must(err)
 	server := grpc.NewServer()
 	pb.RegisterMaintenanceServer(server, &snapshotServer{snapshot: snapshot, end: end})

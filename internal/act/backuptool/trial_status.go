@@ -7,6 +7,8 @@ import (
 	"os"
 	"strings"
 
+	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
+	"github.com/etcd-drill/etcd-drill/internal/sys/filetree"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
@@ -37,14 +39,14 @@ func describeInvalidFile(ctx context.Context, t *trial) {
 	t.refuse(ctx, t.status())
 	t.create(fileName, strings.Repeat("not a database\n", 1000))
 	t.refuse(ctx, t.status())
-	t.must(os.RemoveAll(t.path(fileName)))
+	t.must(filetree.RemoveAll(t.path(fileName)))
 	t.refuse(ctx, t.status())
 	t.expectNoFile(fileName)
 }
 
 // describeUnorderedDatabase renames a bucket, which only bbolt's consistency check notices.
 func describeUnorderedDatabase(ctx context.Context, t *trial) {
-	content, err := os.ReadFile(t.path(fileName))
+	content, err := bounded.ReadFile(t.path(fileName), bounded.Binary)
 	t.must(err)
 	t.must(os.WriteFile(t.path(fileName), bytes.ReplaceAll(content, []byte("authRoles"), []byte("zuthRoles")), 0o600))
 	t.refuse(ctx, t.status())

@@ -6,7 +6,6 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"os"
 	"strings"
 	"syscall"
 	"time"
@@ -16,6 +15,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/internal/etcd/exitcause"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
@@ -167,7 +167,7 @@ func (m *memberProcess) stuckResult(members []*memberProcess) verify.Ending {
 }
 
 func (m *memberProcess) readLog() string {
-	log, _ := os.ReadFile(m.log) // an unreadable log leaves the member pending until the timeout
+	log, _ := bounded.ReadFile(m.log, bounded.Record) // an unreadable log leaves the member pending until the timeout
 	return string(log)
 }
 

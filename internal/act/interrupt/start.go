@@ -12,6 +12,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/sys/filetree"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
@@ -50,9 +51,9 @@ func (f *Finder) start(ctx context.Context, r Recovery, a attempt, name string) 
 		return err
 	})
 	if err == nil && !ending.IsTrap() {
-		err = os.RemoveAll(logDir)
+		err = filetree.RemoveAll(logDir)
 	}
-	return ending, errors.Join(err, os.RemoveAll(dir))
+	return ending, errors.Join(err, filetree.RemoveAll(dir))
 }
 
 // withMembers starts the members on the host directories under dir, calls use, and kills the members.

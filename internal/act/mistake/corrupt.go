@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 
 	"github.com/etcd-drill/etcd-drill/internal/act/ownrecovery"
+	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
 )
 
 // Backup is a private copy of a backup, which is a file or a directory.
@@ -143,6 +144,6 @@ func hasChecksum(path string, size int64) (bool, error) {
 	if _, err := io.CopyN(sum, file, size-sha256.Size); err != nil {
 		return false, err
 	}
-	stored, err := io.ReadAll(file)
+	stored, err := bounded.ReadAll(file, bounded.Record)
 	return bytes.Equal(stored, sum.Sum(nil)), err
 }

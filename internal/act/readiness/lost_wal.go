@@ -4,11 +4,11 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"io"
 	"strings"
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
 )
 
 // ErrLostWAL indicates that acknowledged writes are missing from the members' WALs. It wraps ErrNotServing.
@@ -45,7 +45,7 @@ func readRestartIndex(ctx context.Context, m *harness.Member, since time.Time) (
 		return 0, false
 	}
 	defer logs.Close() //nolint:errcheck // read-only
-	text, err := io.ReadAll(logs)
+	text, err := bounded.ReadAll(logs, bounded.Record)
 	if err != nil {
 		return 0, false
 	}

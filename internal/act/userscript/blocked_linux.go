@@ -14,6 +14,8 @@ import (
 
 	psprocess "github.com/shirou/gopsutil/v4/process"
 	"golang.org/x/sys/unix"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
 )
 
 // blockerOf returns what a process waits for. It reports false unless every thread is blocked without a time limit, and waits for a child
@@ -77,7 +79,7 @@ type systemCall struct {
 
 // readSystemCall reports false if the thread is running or has exited, or if this process is not permitted to trace it.
 func readSystemCall(thread string) (call systemCall, ok bool) {
-	text, _ := os.ReadFile(thread + "/syscall") // an empty text is not parsed
+	text, _ := bounded.ReadFile(thread+"/syscall", bounded.Record) // an empty text is not parsed
 	a := &call.args
 	_, err := fmt.Sscan(string(text), &call.number, &a[0], &a[1], &a[2], &a[3], &a[4], &a[5])
 	return call, err == nil
@@ -159,7 +161,7 @@ func pipeWriters(dir string, fds []int32) (pids []int32) {
 
 // procField returns the number in a file's line "name: number", or 0 if there is none.
 func procField(path, name string, base int) uint64 {
-	text, _ := os.ReadFile(path) // fails if the process has exited
+	text, _ := bounded.ReadFile(path, bounded.Record) // fails if the process has exited
 	for line := range strings.Lines(string(text)) {
 		if value, found := strings.CutPrefix(line, name+":"); found {
 			number, _ := strconv.ParseUint(strings.TrimSpace(value), base, 64) // the kernel wrote it

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
 	"github.com/etcd-drill/etcd-drill/internal/sys/glob"
 )
 
@@ -84,7 +85,7 @@ func (c Credentials) Secrets() (secrets []string) {
 		secrets = append(secrets, c.Root.Password)
 	}
 	for _, path := range glob.In(c.Dir, "*/*-key.pem") {
-		text, err := os.ReadFile(path)
+		text, err := bounded.ReadFile(path, bounded.Text)
 		if err != nil {
 			continue
 		}

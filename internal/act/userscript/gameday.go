@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
+	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
 )
 
 // Game describes a game day in progress to its players.
@@ -43,7 +44,7 @@ func WriteEnvironment(gameDir string, env []string) error {
 
 // SaveCommands copies the players' command log from the game directory to the run directory, and returns the commands.
 func SaveCommands(gameDir, runDir string) ([]PlayerCommand, error) {
-	history, err := os.ReadFile(filepath.Join(gameDir, commandsFile))
+	history, err := bounded.ReadFile(filepath.Join(gameDir, commandsFile), bounded.Record)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil // no player has joined
 	}
@@ -58,7 +59,7 @@ func SaveCommands(gameDir, runDir string) ([]PlayerCommand, error) {
 
 // SavedCommands returns the commands that SaveCommands has copied to the run directory, as they were typed.
 func SavedCommands(runDir string) (typed []string) {
-	history, _ := os.ReadFile(filepath.Join(runDir, commandsFile)) // it is missing if no player has joined
+	history, _ := bounded.ReadFile(filepath.Join(runDir, commandsFile), bounded.Record) // it is missing if no player has joined
 	for _, command := range parseCommands(string(history)) {
 		typed = append(typed, command.typed)
 	}
@@ -74,7 +75,7 @@ type Shell struct {
 
 // OpenShell reads the shell settings from a game directory.
 func OpenShell(dir string) (Shell, error) {
-	text, err := os.ReadFile(filepath.Join(dir, environmentFile))
+	text, err := bounded.ReadFile(filepath.Join(dir, environmentFile), bounded.Record)
 	if err != nil {
 		return Shell{}, fmt.Errorf("join game day: %w", err)
 	}

@@ -7,7 +7,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"errors"
-	"io"
 	"io/fs"
 	"maps"
 	"os"
@@ -17,6 +16,8 @@ import (
 	"strconv"
 	"time"
 	"unicode/utf8"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
 )
 
 // Store is the directory to which the user's backup command writes its backups.
@@ -35,7 +36,7 @@ type FileState struct {
 // stateOf returns the current state of a regular file.
 func stateOf(path string, info fs.FileInfo) (FileState, error) {
 	state := FileState{size: info.Size(), modTime: info.ModTime()}
-	data, err := os.ReadFile(path)
+	data, err := bounded.ReadFile(path, bounded.Binary)
 	if errors.Is(err, fs.ErrPermission) {
 		return state, nil
 	}
@@ -59,7 +60,7 @@ func decompressed(data []byte) []byte {
 	if err != nil {
 		return data
 	}
-	plain, err := io.ReadAll(reader)
+	plain, err := bounded.ReadAll(reader, bounded.Record)
 	if err != nil {
 		return data
 	}
@@ -153,7 +154,7 @@ func (s Store) latestFiles(before map[string]FileState) ([]string, error) {
 		return modified, nil
 	}
 	for _, path := range modified {
-		data, err := os.ReadFile(path)
+		data, err := bounded.ReadFile(path, bounded.Binary)
 		if ignoreNotExist(err) != nil {
 			return nil, err
 		}
@@ -192,7 +193,7 @@ func (s Store) Damage(before map[string]FileState) (damaged int, err error) {
 			continue // a hard link: flipping the same bits again would repair the file
 		}
 		seen = append(seen, info)
-		data, err := os.ReadFile(path)
+		data, err := bounded.ReadFile(path, bounded.Binary)
 		if err != nil {
 			return damaged, err
 		}
@@ -269,7 +270,7 @@ func (f FileState) remains(path string, current map[string]FileState) bool {
 			return true
 		}
 	}
-	data, err := os.ReadFile(path)
+	data, err := bounded.ReadFile(path, bounded.Binary)
 	return err == nil && f.isPrefixOf(data)
 }
 

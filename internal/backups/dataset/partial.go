@@ -7,6 +7,7 @@ import (
 	"os"
 
 	"github.com/etcd-drill/etcd-drill/internal/sys/filelock"
+	"github.com/etcd-drill/etcd-drill/internal/sys/filetree"
 	"github.com/etcd-drill/etcd-drill/internal/sys/glob"
 )
 
@@ -35,7 +36,7 @@ func Clean(dir string, dryRun bool) (removed []string, err error) {
 			return removed, err
 		}
 		if !dryRun {
-			err = os.RemoveAll(partial)
+			err = filetree.RemoveAll(partial)
 		}
 		if err := errors.Join(err, lock.Close()); err != nil {
 			return removed, err

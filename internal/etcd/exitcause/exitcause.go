@@ -5,10 +5,10 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
-	"os"
 	"runtime"
 	"strings"
 
+	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
 	"github.com/etcd-drill/etcd-drill/internal/sys/problem"
 )
 
@@ -103,7 +103,7 @@ const maxLoadPerCore = 4
 
 // Overloaded describes the machine's load if it is too high for meaningful timings. It returns "" otherwise, or if the load is unknown.
 func Overloaded() string {
-	text, err := os.ReadFile("/proc/loadavg") // exists only on Linux
+	text, err := bounded.ReadFile("/proc/loadavg", bounded.Text) // exists only on Linux
 	if err != nil {
 		return ""
 	}

@@ -14,6 +14,8 @@ import (
 
 	"github.com/dustin/go-humanize/english"
 	"github.com/google/renameio/v2"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
 )
 
 // Range is a range of revisions, including both ends. A key whose last write was in the range may be missing.
@@ -66,7 +68,7 @@ func Find(stateDir, sha256 string) (ranges []Range, err error) {
 	if _, err := os.Lstat(path); err != nil || stateDir == "" {
 		return nil, nil //nolint:nilerr // most users have no record, and some have no state directory
 	}
-	content, err := os.ReadFile(path)
+	content, err := bounded.ReadFile(path, bounded.Record)
 	if err == nil {
 		err = json.Unmarshal(content, &ranges)
 	}

@@ -17,6 +17,7 @@ import (
 	"strings"
 
 	"github.com/etcd-drill/etcd-drill/internal/etcdfile/wal"
+	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
 	"github.com/etcd-drill/etcd-drill/internal/sys/protofield"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
@@ -196,7 +197,7 @@ func (f *Files) startSnapshot() (wal.Position, []byte) {
 
 // snapshotData returns the raftpb.Snapshot in a snapshot file, or nil if the file is missing or corrupt.
 func (f *Files) snapshotData(p wal.Position) []byte {
-	content, _ := os.ReadFile(f.snapshots[p]) // etcd skips an unreadable file too
+	content, _ := bounded.ReadFile(f.snapshots[p], bounded.Record) // etcd skips an unreadable file too
 	data := protofield.First(content, 2).Bytes
 	if crc32.Checksum(data, crc32.MakeTable(crc32.Castagnoli)) != uint32(protofield.First(content, 1).Varint) {
 		return nil

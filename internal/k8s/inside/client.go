@@ -14,6 +14,8 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
 )
 
 // Client sends requests to the agent in one pod.
@@ -60,7 +62,7 @@ func (c *Client) do(ctx context.Context, method, path, name string, body any) (*
 	if response.StatusCode == http.StatusOK {
 		return response, nil
 	}
-	text, err := io.ReadAll(response.Body)
+	text, err := bounded.ReadAll(response.Body, bounded.Record)
 	if err := errors.Join(err, response.Body.Close()); err != nil {
 		return nil, err
 	}

@@ -18,6 +18,8 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdflag"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
+	"github.com/etcd-drill/etcd-drill/internal/sys/filetree"
 	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
@@ -66,7 +68,7 @@ func (e *etcd) start(args, env []string) error {
 // oomKillCount returns the number of OOM kills in this container, or 0 if it is unknown.
 func oomKillCount() (count int) {
 	for _, path := range []string{"/sys/fs/cgroup/memory.events", "/sys/fs/cgroup/memory/memory.oom_control"} {
-		text, _ := os.ReadFile(path) // cgroup v2 and v1 each have only one of the files
+		text, _ := bounded.ReadFile(path, bounded.Record) // cgroup v2 and v1 each have only one of the files
 		for line := range strings.Lines(string(text)) {
 			_, _ = fmt.Sscanf(line, "oom_kill %d\n", &count) // other lines do not match
 		}
@@ -143,7 +145,7 @@ func (s *server) run(w http.ResponseWriter, r *http.Request) error {
 	if err := json.NewDecoder(r.Body).Decode(&command); err != nil {
 		return err
 	}
-	defer os.RemoveAll(inputDir) //nolint:errcheck // only frees space; the input is removed with the volume at the latest
+	defer filetree.RemoveAll(inputDir) //nolint:errcheck // only frees space; the input is removed with the volume at the latest
 	cmd := exec.CommandContext(r.Context(), command[0], command[1:]...)
 	cmd.Env = etcdflag.WithoutConflicts(cmd.Environ(), command[1:])
 	cmd.Stdout = w

@@ -12,6 +12,7 @@ import (
 	"github.com/coder/websocket"
 
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
 )
 
 // Channels of the kubectl exec protocol. The first byte of each message is its channel (k8s.io/client-go/tools/remotecommand/websocket.go).
@@ -41,7 +42,7 @@ func (c *Client) Exec(ctx context.Context, path string, stream io.ReadWriter) er
 	//nolint:bodyclose // on success, the body is the connection; on failure, Dial closes it
 	connection, response, err := websocket.Dial(ctx, c.Server+path, options)
 	if errors.Is(err, websocket.ErrBadStatus) {
-		text, _ := io.ReadAll(response.Body) // Dial has buffered the beginning of the body
+		text, _ := bounded.ReadAll(response.Body, bounded.Record) // Dial has buffered the beginning of the body
 		return statusError(response, text)
 	}
 	if err != nil {

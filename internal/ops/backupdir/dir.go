@@ -22,6 +22,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
 )
 
 // stateDir holds the lock, the records and the partial snapshot. A search for backups skips hidden directories.
@@ -190,7 +191,7 @@ func hasValidChecksum(path string, size int64) (bool, error) {
 	if _, err := io.CopyN(hash, file, size-sha256.Size); err != nil {
 		return false, err
 	}
-	checksum, err := io.ReadAll(file)
+	checksum, err := bounded.ReadAll(file, bounded.Text)
 	return bytes.Equal(checksum, hash.Sum(nil)), err
 }
 
@@ -204,5 +205,5 @@ func readChecksum(path string) ([]byte, error) {
 	if _, err := file.Seek(-sha256.Size, io.SeekEnd); err != nil {
 		return nil, err
 	}
-	return io.ReadAll(file)
+	return bounded.ReadAll(file, bounded.Text)
 }

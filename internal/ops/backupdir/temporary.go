@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
 )
 
 // A job's temporary files are called job-SCOPE-RANDOM, followed by one of the suffixes.
@@ -30,7 +32,7 @@ const (
 
 // scopeOf returns the start of a job's name. It identifies the running kernel and the mount, within which a lock is certain to work.
 func scopeOf(lock *os.File) string {
-	kernel, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
+	kernel, err := bounded.ReadFile("/proc/sys/kernel/random/boot_id", bounded.Text)
 	if err != nil { // it exists only on Linux
 		host, _ := os.Hostname() // without it, a running job's snapshot may be kept as unverified, and that job fails
 		kernel = []byte(host)

@@ -9,6 +9,8 @@ import (
 	"slices"
 
 	"github.com/dustin/go-humanize/english"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
 )
 
 // unverifiedSuffix takes the place of the cluster ID in the name of an unverified snapshot.
@@ -40,7 +42,7 @@ func (d *Dir) salvage(job string, failed bool) (string, error) {
 		return "", d.remove(partial)
 	}
 	var r record
-	text, err := os.ReadFile(d.statePath(job + sourceSuffix))
+	text, err := bounded.ReadFile(d.statePath(job+sourceSuffix), bounded.Text)
 	isKnown := err == nil && json.Unmarshal(text, &r) == nil
 	r.Time = info.ModTime()
 	if !isKnown { // release 0.6.0 saved it, and promised to keep it

@@ -3,9 +3,10 @@ package datadir
 import (
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/filetree"
 )
 
 // Abort cancels the pending job, and puts back any of the member's data that the job has moved. It does nothing if no job is pending. It
@@ -53,7 +54,7 @@ func (d *Dir) discard(root string) error {
 			return err
 		}
 	}
-	return os.RemoveAll(trash)
+	return filetree.RemoveAll(trash)
 }
 
 // rollBack cancels an exchange that has begun. It goes backward through the states of the exchange, so an interrupted rollback is the same

@@ -25,6 +25,8 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/filetree"
 )
 
 var (
@@ -129,7 +131,7 @@ func (d *Dir) removeTemporary() error {
 		if !exists(path) {
 			continue // on a read-only file system, even the removal of a missing file fails
 		}
-		if err := os.RemoveAll(path); err != nil {
+		if err := filetree.RemoveAll(path); err != nil {
 			return fmt.Errorf("remove temporary files: %w", err)
 		}
 		d.step()

@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
 	"github.com/etcd-drill/etcd-drill/internal/sys/glob"
 )
 
@@ -90,7 +91,7 @@ func hasLock(path string) (bool, error) {
 
 // findOpenDB returns Use.OpenDB. It sees only the processes in this PID namespace and, without root, only those of this user.
 func findOpenDB(layout Layout) string {
-	locks, _ := os.ReadFile("/proc/locks") // without it, no process is visible
+	locks, _ := bounded.ReadFile("/proc/locks", bounded.Record) // without it, no process is visible
 	for line := range strings.Lines(string(locks)) {
 		// bbolt's lock is listed as "1: FLOCK ADVISORY WRITE PID ..."; see proc_locks(5).
 		if fields := strings.Fields(line); len(fields) > 4 && fields[1] == "FLOCK" && fields[3] == "WRITE" {
@@ -126,8 +127,8 @@ func (l Layout) formerDBOf(process string) string {
 
 // wasStartedOn reports whether a process has a data directory in its settings, and sees the same file systems as this one.
 func wasStartedOn(process, dataDir string) bool {
-	arguments, _ := os.ReadFile(process + "/cmdline") // the process may have exited
-	variables, _ := os.ReadFile(process + "/environ")
+	arguments, _ := bounded.ReadFile(process+"/cmdline", bounded.Record) // the process may have exited
+	variables, _ := bounded.ReadFile(process+"/environ", bounded.Record)
 	settings := "\x00" + string(arguments) + "\x00" + string(variables)
 	hasSetting := slices.ContainsFunc([]string{"-data-dir=", "-data-dir\x00", "\x00ETCD_DATA_DIR="}, func(prefix string) bool {
 		_, rest, found := strings.Cut(settings, prefix)

@@ -19,6 +19,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/etcdfile/wal"
 	"github.com/etcd-drill/etcd-drill/internal/ops/datadir"
 	"github.com/etcd-drill/etcd-drill/internal/ops/replay"
+	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
 	"github.com/etcd-drill/etcd-drill/internal/sys/glob"
 	"github.com/etcd-drill/etcd-drill/recovery"
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
@@ -73,7 +74,7 @@ func lookAtMember(ctx context.Context, o Options, layout datadir.Layout) (d Data
 	d.UseErr = useErr
 	d.Misplaced = findMisplaced(layout)
 	if d.Locked && pid > 0 {
-		name, _ := os.ReadFile(fmt.Sprintf("/proc/%d/comm", pid)) // the process may have exited; its arguments may have secrets
+		name, _ := bounded.ReadFile(fmt.Sprintf("/proc/%d/comm", pid), bounded.Text) // it may have exited; its arguments may have secrets
 		d.Holder = Process{PID: pid, Name: strings.TrimSpace(string(name))}
 	}
 	for _, dir := range []string{layout.DataDir, layout.WALDir} {
@@ -104,7 +105,7 @@ func lookAtPeerURLs(ctx context.Context, o Options) (d Data) {
 // addProgress adds what replacements and restores have recorded in the data directory.
 func (d *Data) addProgress(o Options, layout datadir.Layout) {
 	for _, r := range []role{asLearner, asVoter} {
-		if text, err := os.ReadFile(filepath.Join(layout.DataDir, markerPrefix+string(r))); err == nil {
+		if text, err := bounded.ReadFile(filepath.Join(layout.DataDir, markerPrefix+string(r)), bounded.Text); err == nil {
 			peerURLs, name, _ := strings.Cut(strings.TrimSpace(string(text)), " ")
 			d.JoinsAs = r
 			d.JoinsAt = probe.Listed{Name: name, PeerURLs: strings.FieldsFunc(peerURLs, func(c rune) bool { return c == ',' })}

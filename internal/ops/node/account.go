@@ -13,6 +13,8 @@ import (
 	"syscall"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
 )
 
 // Account is the user that a unit runs etcd as.
@@ -86,7 +88,7 @@ func (h host) lookUp(ctx context.Context, database, key string) []string {
 }
 
 func (h host) database(name string) [][]string {
-	text, _ := os.ReadFile(filepath.Join(h.root, "etc", name)) // without the file, no name is known
+	text, _ := bounded.ReadFile(filepath.Join(h.root, "etc", name), bounded.Record) // without the file, no name is known
 	return parseDatabase(string(text))
 }
 

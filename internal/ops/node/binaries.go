@@ -12,6 +12,7 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
@@ -79,7 +80,7 @@ var rootProcess = regexp.MustCompile(`(?m)^Uid:(\s+0){4}$`)
 
 // isRunBy reports whether a process runs as root and has the member's database open. Anyone can imitate etcd's command line.
 func (m Member) isRunBy(proc string) bool {
-	status, _ := os.ReadFile(filepath.Join(proc, "status")) // the process may have exited
+	status, _ := bounded.ReadFile(filepath.Join(proc, "status"), bounded.Record) // the process may have exited
 	files, _ := os.ReadDir(filepath.Join(proc, "fd"))
 	return rootProcess.Match(status) && slices.ContainsFunc(files, func(file fs.DirEntry) bool {
 		return samePath(filepath.Join(proc, "fd", file.Name()), filepath.Join(m.DataDir, "member", "snap", "db"))

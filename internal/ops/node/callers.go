@@ -5,11 +5,12 @@ import (
 	"encoding/hex"
 	"net/netip"
 	"net/url"
-	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
 )
 
 // maxCallers is more than the number of peers that a member has in practice.
@@ -24,7 +25,7 @@ func (m Member) Callers() (peerURLs []string) {
 			continue
 		}
 		for _, table := range []string{"tcp", "tcp6"} {
-			text, _ := os.ReadFile(filepath.Join("/", m.host.root, "proc/net", table)) // the guess is best effort
+			text, _ := bounded.ReadFile(filepath.Join("/", m.host.root, "proc/net", table), bounded.Record) // the guess is best effort
 			for line := range strings.Lines(string(text)) {
 				fields := strings.Fields(line)
 				if len(fields) < 3 {

@@ -4,10 +4,10 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 
+	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
@@ -25,7 +25,7 @@ func (c Certificates) Config() (*tls.Config, error) {
 	}
 	config := &tls.Config{MinVersion: tls.VersionTLS12}
 	if c.CA != "" {
-		text, err := os.ReadFile(c.CA)
+		text, err := bounded.ReadFile(c.CA, bounded.Text)
 		if err != nil {
 			return nil, fmt.Errorf("read etcd's CA certificate: %w", err)
 		}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
@@ -130,7 +131,7 @@ func (m manifest) processPattern() string {
 
 // manifestEdits returns the edits for a manifest in kubeadm's format, which will have been moved to parked.
 func manifestEdits(path, parked string) []string {
-	text, _ := os.ReadFile(path) // without it, there are no edits
+	text, _ := bounded.ReadFile(path, bounded.Text) // without it, there are no edits
 	mentions := regexp.MustCompile(`(?i)initial.cluster(.state)?[^_-]|config.file`).FindAll(text, -1)
 	lines := regexp.MustCompile(`(?m)^ *- --initial-cluster(-state)?=\S+$`).FindAllString(string(text), -1)
 	if len(lines) != len(mentions) || !strings.Contains(strings.Join(lines, ""), "--initial-cluster=") {
@@ -188,7 +189,7 @@ func (u *Unit) fileWithFlag(flag string) string {
 	isDoubtful := func(match []string) bool { return strings.HasPrefix(match[1], "-") || strings.HasSuffix(match[1], ",") }
 	for _, path := range slices.Backward(u.files()) {
 		path = filepath.Join(u.host.root, path)
-		content, _ := os.ReadFile(path) // a file that cannot be read has no mentions
+		content, _ := bounded.ReadFile(path, bounded.Text) // a file that cannot be read has no mentions
 		text := comment.ReplaceAllString(string(content), "")
 		mentions := mention.FindAllString(text, -1)
 		if len(mentions) == 0 {
@@ -204,7 +205,7 @@ func (u *Unit) fileWithFlag(flag string) string {
 
 // hasMultilineValue reports whether deleting the lines that set the initial cluster could leave a part of a value in an environment file.
 func hasMultilineValue(path string) bool {
-	text, _ := os.ReadFile(path) // Discover has read it
+	text, _ := bounded.ReadFile(path, bounded.Text) // Discover has read it
 	lines := regexp.MustCompile(`(?m)^ETCD_INITIAL_CLUSTER(_STATE)?=.*`).FindAllString(string(text), -1)
 	return slices.ContainsFunc(lines, func(line string) bool {
 		return strings.HasSuffix(strings.TrimSpace(line), `\`) || strings.Count(line, `"`)%2 != 0 || strings.Count(line, "'")%2 != 0
@@ -213,7 +214,7 @@ func hasMultilineValue(path string) bool {
 
 // configFileEdits returns the edits for a YAML file in block style that has each of the two settings on one line, if at all.
 func configFileEdits(path string) []string {
-	text, _ := os.ReadFile(path) // without it, there are no edits
+	text, _ := bounded.ReadFile(path, bounded.Text) // without it, there are no edits
 	const setting = `^initial-cluster(-state)?:`
 	continues := regexp.MustCompile(`(?m)` + setting + `.*\n[ \t]+[^#\s]`)
 	if !regexp.MustCompile(`(?m)^(name|data-dir):`).Match(text) || continues.Match(text) {

@@ -3,11 +3,11 @@ package node
 import (
 	"fmt"
 	"maps"
-	"os"
 	"strconv"
 
 	"sigs.k8s.io/yaml"
 
+	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
@@ -36,7 +36,7 @@ func readConfigFile(path string) (settings, error) {
 		Client       transportSecurity `json:"client-transport-security"`
 		Peer         transportSecurity `json:"peer-transport-security"`
 	}
-	text, err := os.ReadFile(path)
+	text, err := bounded.ReadFile(path, bounded.Text)
 	if err == nil {
 		err = yaml.Unmarshal(text, &file)
 	}

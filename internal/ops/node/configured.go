@@ -2,7 +2,6 @@ package node
 
 import (
 	"maps"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -10,6 +9,7 @@ import (
 	"github.com/dustin/go-humanize/english"
 	"sigs.k8s.io/yaml"
 
+	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
@@ -61,7 +61,7 @@ func configuredVariables(args []word, variables map[string]word) map[string]stri
 // configuredInFile returns the settings in etcd's configuration file. The keys of its sections are not named after flags.
 func configuredInFile(path string) Configured {
 	var file map[string]any
-	text, _ := os.ReadFile(path) // readConfigFile has reported any error
+	text, _ := bounded.ReadFile(path, bounded.Text) // readConfigFile has reported any error
 	_ = yaml.Unmarshal(text, &file)
 	c := Configured{Others: map[string]string{}}
 	var sections []string

@@ -1,10 +1,9 @@
 package node
 
 import (
-	"os"
-
 	"sigs.k8s.io/yaml"
 
+	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
@@ -30,7 +29,7 @@ func findDiscovery(flags, variables map[string]word) string {
 // findDiscoveryInFile is findDiscovery for etcd's configuration file.
 func findDiscoveryInFile(path string) string {
 	var file map[string]any
-	text, _ := os.ReadFile(path) // readConfigFile has reported any error
+	text, _ := bounded.ReadFile(path, bounded.Text) // readConfigFile has reported any error
 	_ = yaml.Unmarshal(text, &file)
 	for _, name := range append(discoveryFlags(), "discovery-config") {
 		if value := file[name]; value != nil && value != "" {

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
 	"github.com/etcd-drill/etcd-drill/internal/sys/glob"
 )
 
@@ -55,12 +56,12 @@ func detectDistribution(root string) error {
 	}
 	for _, pattern := range []string{"etcd-main*.manifest", "etcd.manifest"} { // newer releases append the node's name
 		for _, path := range glob.In(filepath.Join(root, DefaultManifestDir), pattern) {
-			if text, _ := os.ReadFile(path); strings.Contains(string(text), "etcd-manager") {
+			if text, _ := bounded.ReadFile(path, bounded.Text); strings.Contains(string(text), "etcd-manager") {
 				return &DistributionError{Distribution: "kops", Title: "kOps", Evidence: filepath.Join(DefaultManifestDir, filepath.Base(path))}
 			}
 		}
 	}
-	release, _ := os.ReadFile(filepath.Join(root, "etc/os-release")) // not every system has one
+	release, _ := bounded.ReadFile(filepath.Join(root, "etc/os-release"), bounded.Text) // not every system has one
 	for line := range strings.Lines(string(release)) {
 		if id, ok := strings.CutPrefix(line, "ID="); ok && strings.Trim(id, "\"'\r\n") == "talos" {
 			return &DistributionError{Distribution: "talos", Title: "Talos", Evidence: "/etc/os-release"}

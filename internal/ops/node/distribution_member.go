@@ -4,6 +4,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
 )
 
 // Member returns the etcd member that k3s or RKE2 runs. It has no commands, because the distribution controls it. The result is false for
@@ -25,7 +27,7 @@ func (e *DistributionError) Member() (Member, bool) {
 			}
 		}
 	}
-	if name, _ := os.ReadFile(filepath.Join(dir, "name")); values[flagName] == "" { // the name may have been lost with the data
+	if name, _ := bounded.ReadFile(filepath.Join(dir, "name"), bounded.Text); values[flagName] == "" { // it may have been lost with the data
 		values[flagName] = strings.TrimSpace(string(name))
 	}
 	_, sqliteErr := os.Stat(filepath.Join(server, "db", "state.db"))

@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
 )
 
 // host gives access to the services and the processes of the system under root.
@@ -40,9 +42,9 @@ func (h host) processes(manifests []manifest) ([]process, error) {
 			if err != nil {
 				continue
 			}
-			commandLine, _ := os.ReadFile(filepath.Join(proc, entry.Name(), "cmdline")) // the process may have exited
+			commandLine, _ := bounded.ReadFile(filepath.Join(proc, entry.Name(), "cmdline"), bounded.Record) // the process may have exited
 			if isMainProcess(strings.Split(strings.TrimSuffix(string(commandLine), "\x00"), "\x00"), want, m) {
-				cgroup, _ := os.ReadFile(filepath.Join(proc, entry.Name(), "cgroup"))
+				cgroup, _ := bounded.ReadFile(filepath.Join(proc, entry.Name(), "cgroup"), bounded.Record)
 				found = append(found, process{pod: m.Metadata.Name, pid: pid, managed: bytes.Contains(cgroup, []byte("kubepods"))})
 			}
 		}

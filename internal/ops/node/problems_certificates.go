@@ -9,12 +9,12 @@ import (
 	"fmt"
 	"io/fs"
 	"net/url"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
@@ -58,7 +58,7 @@ func (m Member) checkAPIServerClient(p *problems, now time.Time) {
 		pki = filepath.Dir(dir)
 	}
 	path := filepath.Join(pki, name+".crt")
-	text, _ := os.ReadFile(path) // a node that runs only etcd has none
+	text, _ := bounded.ReadFile(path, bounded.Text) // a node that runs only etcd has none
 	if chain := parseCertificates(text); len(chain) > 0 && now.After(chain[0].NotAfter) {
 		*p = append(*p, Problem{
 			Kind: ProblemClient,
@@ -105,7 +105,7 @@ type fileFault struct {
 
 // examine returns the fault of a file, or nil. isPresented is false if nothing verifies the certificate in it.
 func (c certificateCheck) examine(path string, isCertificate, isPresented bool) *fileFault {
-	text, err := os.ReadFile(path)
+	text, err := bounded.ReadFile(path, bounded.Text)
 	name := c.kubeadmName(path)
 	// In a container, this process may not see the files that etcd sees.
 	seesSameFiles := c.Pods != nil || c.Startup.Unit != nil
@@ -161,7 +161,7 @@ func (c certificateCheck) kubeadmName(path string) string {
 func (c certificateCheck) checkPeerIdentity(want Expected) {
 	values := c.Startup.values
 	path := values[peerPrefix+flagCert]
-	text, _ := os.ReadFile(path) // checkFiles has read it
+	text, _ := bounded.ReadFile(path, bounded.Text) // checkFiles has read it
 	chain := parseCertificates(text)
 	config, err := Certificates{CA: values[peerPrefix+flagCA]}.Config()
 	if !want.HasPeers || len(chain) == 0 || err != nil || slices.Contains(c.Startup.suppliedTLS, peerPrefix+flagCA) {

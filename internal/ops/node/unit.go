@@ -6,11 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
+	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
 	"github.com/etcd-drill/etcd-drill/internal/sys/problem"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
@@ -199,7 +199,7 @@ func (u *Unit) environment() (map[string]word, error) {
 			paths = []string{filepath.Join(u.host.root, pattern)}
 		}
 		for _, path := range paths {
-			text, err := os.ReadFile(path)
+			text, err := bounded.ReadFile(path, bounded.Text)
 			switch {
 			case errors.Is(err, fs.ErrPermission):
 				return variables, problem.Next(err, "Run the command as root")
@@ -225,7 +225,7 @@ func (u *Unit) environment() (map[string]word, error) {
 // fileThatSets returns the last of the unit's files that contains text outside a comment, or else the unit's name.
 func (u *Unit) fileThatSets(text string) string {
 	for _, path := range slices.Backward(u.files()) {
-		content, _ := os.ReadFile(filepath.Join(u.host.root, path)) // the file is needed only for messages
+		content, _ := bounded.ReadFile(filepath.Join(u.host.root, path), bounded.Text) // the file is needed only for messages
 		for line := range strings.Lines(string(content)) {
 			if strings.Contains(line, text) && !strings.HasPrefix(strings.TrimSpace(line), "#") {
 				return shell.Path(path)

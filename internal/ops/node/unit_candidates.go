@@ -4,11 +4,11 @@ import (
 	"bytes"
 	"errors"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
+	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
 	"github.com/etcd-drill/etcd-drill/internal/sys/glob"
 )
 
@@ -34,7 +34,7 @@ func (h host) candidatePatterns() []string {
 		}
 		seen = append(seen, dir)
 		for _, path := range slices.Concat(glob.In(dir, "*.service"), glob.In(dir, "*service.d/*.conf")) {
-			text, err := os.ReadFile(path)
+			text, err := bounded.ReadFile(path, bounded.Text)
 			if !bytes.Contains(text, []byte("etcd")) && !errors.Is(err, fs.ErrPermission) {
 				continue
 			}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
 	"github.com/etcd-drill/etcd-drill/internal/sys/glob"
 )
 
@@ -89,7 +90,7 @@ func (h host) readUnitFiles(name string) properties {
 
 // applyUnitFile adds the settings in a unit file; see systemd.syntax(7). An empty value resets a list.
 func (p properties) applyUnitFile(path string, specifiers *strings.Replacer) {
-	text, _ := os.ReadFile(path) // the search is best effort
+	text, _ := bounded.ReadFile(path, bounded.Text) // the search is best effort
 	var continued string
 	for line := range strings.Lines(string(text) + "\n\n") {
 		line = strings.TrimSpace(line)

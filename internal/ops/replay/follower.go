@@ -6,7 +6,6 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"net/http"
 	"os"
@@ -26,6 +25,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/etcd/metrics"
 	"github.com/etcd-drill/etcd-drill/internal/etcd/restoreargs"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
@@ -178,7 +178,7 @@ func (e exitError) Error() string {
 
 // exitError returns the error for the last process, which has exited.
 func (f *follower) exitError() error {
-	log, _ := os.ReadFile(f.path("log")) // the exit status remains
+	log, _ := bounded.ReadFile(f.path("log"), bounded.Record) // the exit status remains
 	lines := strings.Split(strings.TrimSpace(string(log)), "\n")
 	i := slices.IndexFunc(lines, func(line string) bool {
 		return strings.HasPrefix(line, "panic: ") || strings.HasPrefix(line, "Error: ") || strings.Contains(line, `"level":"fatal"`)
@@ -284,7 +284,7 @@ func (f *follower) do(request *http.Request, want int) ([]byte, error) {
 		}
 	}
 	defer response.Body.Close() //nolint:errcheck // read-only
-	body, err := io.ReadAll(response.Body)
+	body, err := bounded.ReadAll(response.Body, bounded.Record)
 	if err == nil && response.StatusCode != want {
 		err = fmt.Errorf("unexpected response %s: %.200q", response.Status, body)
 	}

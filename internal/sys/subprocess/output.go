@@ -7,6 +7,8 @@ import (
 	"os"
 	"os/exec"
 	"time"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/filetree"
 )
 
 // outputTimeout is how long a binary may take to print its version.
@@ -23,7 +25,7 @@ func Output(ctx context.Context, env []string, path, arg string) (_ string, err 
 	if err != nil {
 		return "", err
 	}
-	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+	defer func() { err = errors.Join(err, filetree.RemoveAll(dir)) }()
 	var output headWriter
 	cmd := exec.CommandContext(ctx, path, arg)
 	cmd.Dir = dir

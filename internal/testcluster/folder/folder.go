@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
-	"github.com/etcd-drill/etcd-drill/internal/sys/writable"
+	"github.com/etcd-drill/etcd-drill/internal/sys/filetree"
 )
 
 // DataName is the name of the data directory on every disk.
@@ -46,7 +46,7 @@ func (r *Root) NewDisk(name string) (*Disk, error) {
 }
 
 // Erase removes the root directory and all disks in it.
-func (r *Root) Erase() error { return writable.RemoveAll(r.dir) }
+func (r *Root) Erase() error { return filetree.ForceRemoveAll(r.dir) }
 
 // Disk is the storage of one member. It provides the file operations of harness.Disk.
 type Disk struct {
@@ -150,7 +150,7 @@ func (d *Disk) write(path string, content io.Reader) (err error) {
 // copyIn copies dir to a staging directory and renames that to the data directory, so that no member starts on a partial copy.
 func (d *Disk) copyIn(ctx context.Context, dir string) error {
 	staging := filepath.Join(d.dir, "."+DataName)
-	err := os.RemoveAll(staging)
+	err := filetree.RemoveAll(staging)
 	if err == nil {
 		err = copyTree(ctx, dir, staging)
 	}
@@ -158,7 +158,7 @@ func (d *Disk) copyIn(ctx context.Context, dir string) error {
 		err = os.Rename(staging, d.Data())
 	}
 	if err != nil {
-		return errors.Join(err, os.RemoveAll(staging))
+		return errors.Join(err, filetree.RemoveAll(staging))
 	}
 	return nil
 }
@@ -181,7 +181,7 @@ func (d *Disk) CopyTo(ctx context.Context, to *Disk) error {
 
 // Erase removes the data directory. It succeeds if there is none.
 func (d *Disk) Erase(context.Context) error {
-	if err := os.RemoveAll(d.Data()); err != nil {
+	if err := filetree.RemoveAll(d.Data()); err != nil {
 		return fmt.Errorf("erase disk %s: %w", d.name, err)
 	}
 	return nil
@@ -193,7 +193,7 @@ const unlinkTimeout = 10 * time.Second
 // Unlink removes the data directory while it may be in use. It retries if files are created during the removal.
 func (d *Disk) Unlink(ctx context.Context) error {
 	condition := await.Condition{Name: d.Data() + " to be removed", Interval: time.Millisecond, Timeout: unlinkTimeout}
-	err := await.Until(ctx, condition, func(context.Context) error { return os.RemoveAll(d.Data()) })
+	err := await.Until(ctx, condition, func(context.Context) error { return filetree.RemoveAll(d.Data()) })
 	if err != nil {
 		return fmt.Errorf("delete data directory on disk %s: %w", d.name, err)
 	}

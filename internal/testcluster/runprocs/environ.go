@@ -3,7 +3,6 @@ package runprocs
 import (
 	"context"
 	"fmt"
-	"os"
 	"strconv"
 	"strings"
 	"time"
@@ -11,6 +10,7 @@ import (
 	"github.com/shirou/gopsutil/v4/process"
 
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
 )
 
 // environOf returns a process's environment. It returns nil for other users' processes, and always on some systems.
@@ -21,7 +21,7 @@ func environOf(ctx context.Context, proc *process.Process) (variables []string) 
 	condition := await.Condition{Name: "the environment", Interval: time.Millisecond, Timeout: 5 * time.Second}
 	ctx = context.WithoutCancel(ctx)                              // a canceled read would hide a process that must be killed
 	_ = await.Until(ctx, condition, func(context.Context) error { // after a timeout, the last reading must do
-		text, err := os.ReadFile(fmt.Sprintf("/proc/%d/environ", proc.Pid))
+		text, err := bounded.ReadFile(fmt.Sprintf("/proc/%d/environ", proc.Pid), bounded.Record)
 		variables = strings.FieldsFunc(string(text), func(r rune) bool { return r == 0 })
 		if err == nil && !isWholeEnvironment(proc.Pid, len(text)) {
 			return fmt.Errorf("process %d is executing a new program", proc.Pid)
@@ -34,7 +34,7 @@ func environOf(ctx context.Context, proc *process.Process) (variables []string) 
 // isWholeEnvironment reports whether a process has an environment of the given size, or has exited. See proc_pid_stat(5) for the fields.
 func isWholeEnvironment(pid int32, size int) bool {
 	const stateField, memoryField, codeField, startField, endField = 3, 23, 26, 50, 51
-	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid)) // fails if the process has exited
+	text, _ := bounded.ReadFile(fmt.Sprintf("/proc/%d/stat", pid), bounded.Record) // fails if the process has exited
 	fields := strings.Fields(string(text[strings.LastIndex(string(text), ")")+1:]))
 	if len(fields) <= endField-stateField {
 		return true

@@ -9,8 +9,9 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
 	"github.com/etcd-drill/etcd-drill/internal/sys/filelock"
-	"github.com/etcd-drill/etcd-drill/internal/sys/writable"
+	"github.com/etcd-drill/etcd-drill/internal/sys/filetree"
 )
 
 // Marker is the file that marks the work directory of an unfinished run. It contains the run ID and is locked by the run. A directory
@@ -46,7 +47,7 @@ type Trace struct {
 // TraceOf returns the Trace for a work directory. It returns the zero Trace if the run has finished or workDir is not a work directory.
 func TraceOf(workDir string) Trace {
 	path := filepath.Join(workDir, Marker)
-	id, err := os.ReadFile(path)
+	id, err := bounded.ReadFile(path, bounded.Text)
 	info, statErr := os.Stat(path)
 	if err != nil || statErr != nil {
 		return Trace{}
@@ -66,7 +67,7 @@ func Remove(dir, id string) error {
 	if dir == "" {
 		return nil
 	}
-	owner, err := os.ReadFile(filepath.Join(dir, Marker))
+	owner, err := bounded.ReadFile(filepath.Join(dir, Marker), bounded.Text)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -92,9 +93,9 @@ func RemoveAll(dir string) error {
 		if entry.Name() == Marker {
 			continue
 		}
-		if err := writable.RemoveAll(filepath.Join(dir, entry.Name())); err != nil {
+		if err := filetree.ForceRemoveAll(filepath.Join(dir, entry.Name())); err != nil {
 			return err
 		}
 	}
-	return os.RemoveAll(dir)
+	return filetree.RemoveAll(dir)
 }

@@ -3,13 +3,13 @@ package phase
 import (
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/etcd/election"
 	"github.com/etcd-drill/etcd-drill/internal/scenario"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
+	"github.com/etcd-drill/etcd-drill/internal/sys/filetree"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
@@ -82,7 +82,7 @@ func (d *Drill) CloseHistory() error {
 		d.history.parent.TrackCluster(cluster)
 	}
 	d.history.parent.generation = d.generation
-	errs = append(errs, os.RemoveAll(d.folder.Backup())) // the result of a replay; the other backups are in the work directory
+	errs = append(errs, filetree.RemoveAll(d.folder.Backup())) // the result of a replay; the other backups are in the work directory
 	return errors.Join(append(errs, d.events.Close())...)
 }
 

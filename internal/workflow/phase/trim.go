@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/etcd-drill/etcd-drill/internal/sys/filetree"
 	"github.com/etcd-drill/etcd-drill/internal/sys/glob"
 )
 
@@ -17,9 +18,9 @@ import (
 func (d *Drill) trimKept() (err error) {
 	work := d.run.WorkDir()
 	for _, path := range append(glob.In(work, DBCopyPrefix+"*"), d.CheckedCopy()) {
-		err = errors.Join(err, os.RemoveAll(path))
+		err = errors.Join(err, filetree.RemoveAll(path))
 	}
-	return errors.Join(err, filepath.WalkDir(work, func(path string, entry fs.DirEntry, err error) error {
+	return errors.Join(err, filetree.Walk(work, func(path string, entry fs.DirEntry, err error) error {
 		if err != nil {
 			return err
 		}

@@ -3,7 +3,6 @@ package phase
 import (
 	"cmp"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"time"
@@ -12,6 +11,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/act/ownrecovery"
 	"github.com/etcd-drill/etcd-drill/internal/act/userscript"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
+	"github.com/etcd-drill/etcd-drill/internal/sys/filetree"
 	"github.com/etcd-drill/etcd-drill/internal/testcluster/faultcommand"
 )
 
@@ -29,7 +29,7 @@ func (d *Drill) Credentials() userscript.Credentials {
 func (d *Drill) ClientVariables() (_ []string, err error) {
 	if d.clientEnv == nil {
 		credentials := d.Credentials()
-		d.OnClose(func() { _ = os.RemoveAll(credentials.Dir) }) // private keys are removed even if the data is kept
+		d.OnClose(func() { _ = filetree.RemoveAll(credentials.Dir) }) // private keys are removed even if the data is kept
 		d.clientEnv, err = credentials.Write(d.Places(), nil)
 	}
 	return slices.Clone(d.clientEnv), err

@@ -3,7 +3,6 @@ package phase
 import (
 	"context"
 	"errors"
-	"os"
 	"sync"
 	"time"
 
@@ -11,6 +10,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/act/application"
 	"github.com/etcd-drill/etcd-drill/internal/act/userscript"
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
+	"github.com/etcd-drill/etcd-drill/internal/sys/filetree"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
@@ -98,7 +98,7 @@ func (d *Drill) Close(ctx context.Context) error {
 	addErr(siteErr)
 	switch {
 	case !keep:
-		addErr(os.RemoveAll(d.folder.Backup()))
+		addErr(filetree.RemoveAll(d.folder.Backup()))
 	case siteErr == nil:
 		d.trimKept() //nolint:errcheck // a failure only costs disk space
 	}

@@ -1,4 +1,4 @@
-package writable
+package filetree
 
 import (
 	"errors"
@@ -36,9 +36,9 @@ func TestGrantStaysInsideTheTree(t *testing.T) {
 	}
 }
 
-func TestRemoveAllRemovesReadOnlyDirectories(t *testing.T) {
+func TestForceRemoveAllRemovesReadOnlyDirectories(t *testing.T) {
 	root, _ := newTree(t)
-	if err := RemoveAll(root); err != nil {
+	if err := ForceRemoveAll(root); err != nil {
 		t.Error(err)
 	}
 }
