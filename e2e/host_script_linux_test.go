@@ -35,6 +35,7 @@ systemctl start etcd
 END
 sed 's|/backups/etcd.db|$DRILL_BACKUP|' five.sh >half.sh
 printf '#!/bin/sh\necho "started with $DRILL_BACKUP"\nexit 1\n' >harmless.sh
+sed '1a# etcd-drill: allow-host-commands' harmless.sh >confirmed.sh
 chmod +x *.sh
 exits() { want=$1; shift; code=0; "$PROGRAM" "$@" || code=$?; [ $code = $want ] || { echo "$*: exit code $code"; exit 1; }; }
 untouched() {
@@ -65,20 +66,21 @@ var _ = Describe("a script for real hosts", Label("cli", "etcd", "process"), fun
 exits 64 rehearse --runbook ./five.sh
 exits 64 rehearse --runbook ./five.sh --dry-run
 exits 64 rehearse --runbook "sh five.sh" --interrupt restore
-exits 64 rehearse --runbook ./harmless.sh --backup-command ./five.sh
+exits 64 rehearse --runbook ./confirmed.sh --backup-command ./five.sh
 exits 64 check backup.db --runbook ./five.sh
 exits 64 check backup.db --runbook ./half.sh
+exits 64 check backup.db --runbook ./harmless.sh
 [ ! -e .drill ]`)).To(And(
-			ContainSubstring("line 2 of /run/work/five.sh mentions systemctl"),
+			ContainSubstring("line 2 of /run/work/five.sh mentions etcd.service"),
+			ContainSubstring("its own etcd member: own (etcd.service, data in /var/lib/etcd)"),
 			ContainSubstring("--backup-command: "),
 			ContainSubstring("line 2 of /run/work/half.sh mentions etcd.service"),
 			Not(ContainSubstring("stop etcd")),
 		))
 	})
 
-	It("is not the only risk, so any other script runs after a warning", func(ctx SpecContext) {
-		Expect(onHostWithOwnEtcd(ctx, "exits 1 check backup.db --runbook ./harmless.sh")).To(
-			MatchRegexp(`Warning: .* own \(etcd.service, data in /var/lib/etcd\).* started with /`))
+	It("is not the only risk, so any other script runs only if a comment confirms it", func(ctx SpecContext) {
+		Expect(onHostWithOwnEtcd(ctx, "exits 1 check backup.db --runbook ./confirmed.sh")).To(ContainSubstring("started with /"))
 	})
 
 	It("is refused by drill.Rehearse before there is a run directory", func(ctx SpecContext) {

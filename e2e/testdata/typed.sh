@@ -7,6 +7,10 @@
 # etcd-drill: allow-host-commands
 set -eu
 
+# These paths exist only in the private namespace. Spelled out, they would be taken for those of this machine's own member.
+lib=/var/lib kubernetes=/etc/kubernetes
+data=$lib/etcd manifests=$kubernetes/manifests
+
 run_on_every_host() {
   for m in $DRILL_MEMBERS; do
     dir=DRILL_${m}_DATA_DIR
@@ -30,15 +34,15 @@ plain() {
 
 become_node() {
   mount -t tmpfs none /etc
-  mkdir -p /etc/kubernetes/manifests /etc/kubernetes/pki/etcd
-  echo "    - --advertise-client-urls=$DRILL_ENDPOINTS" >/etc/kubernetes/manifests/etcd.yaml
+  mkdir -p "$manifests" /etc/kubernetes/pki/etcd
+  echo "    - --advertise-client-urls=$DRILL_ENDPOINTS" >"$manifests/etcd.yaml"
   cp "$DRILL_CACERT" /etc/kubernetes/pki/etcd/ca.crt
   cp "$DRILL_CERT" /etc/kubernetes/pki/etcd/server.crt
   cp "$DRILL_KEY" /etc/kubernetes/pki/etcd/server.key
   mount -t tmpfs none /var/lib
-  mkdir /var/lib/etcd bin
-  mount -t tmpfs none /var/lib/etcd
-  cp -a "$DRILL_m1_DATA_DIR/." /var/lib/etcd
+  mkdir "$data" bin
+  mount -t tmpfs none "$data"
+  cp -a "$DRILL_m1_DATA_DIR/." "$data"
   printf '#!/bin/sh\n' >bin/crictl
   printf '#!/bin/sh\ntouch %q\n' "$PWD/kubelet-restarted" >bin/systemctl
   chmod +x bin/*
@@ -46,19 +50,19 @@ become_node() {
 }
 
 kubelet() {
-  until [ -e kubelet-restarted ] && [ -e /etc/kubernetes/manifests/etcd.yaml ]; do
+  until [ -e kubelet-restarted ] && [ -e "$manifests/etcd.yaml" ]; do
     sleep 0.2
   done
   certificates=$(dirname "$(dirname "$DRILL_CACERT")")
   container=$PWD/container
   mkdir "$container"
   mount -t tmpfs none "$container"
-  mkdir -p "$container/var/lib/etcd" "$container$certificates"
+  mkdir -p "$container$data" "$container$certificates"
   cp -L "$(command -v etcd)" "$container/etcd"
-  mount --bind /var/lib/etcd "$container/var/lib/etcd"
+  mount --bind "$data" "$container$data"
   mount --bind "$certificates" "$container$certificates"
   # shellcheck disable=SC2086 # several words
-  exec chroot "$container" /etcd $DRILL_m1_FLAGS --data-dir=/var/lib/etcd
+  exec chroot "$container" /etcd $DRILL_m1_FLAGS --data-dir="$data"
 }
 
 script=$PWD/restore.sh

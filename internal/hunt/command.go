@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcd-drill/etcd-drill/internal/sys/secret"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
@@ -34,7 +35,7 @@ func NewFlags(args []string) (flags Flags) {
 // Args returns the arguments that follow "rehearse".
 func (c Command) Args() []string { return slices.Concat(c.Flags...) }
 
-// String returns the command for a shell.
+// String returns the command for a shell, without secrets.
 func (c Command) String() string { return c.after("") }
 
 // after returns the command for a shell, with a prefix such as "exec " between the environment variables and the binary.
@@ -44,7 +45,11 @@ func (c Command) after(prefix string) string {
 		name, value, _ := strings.Cut(variable, "=")
 		assignments.WriteString(name + "=" + shell.Quote(value) + " ")
 	}
-	return assignments.String() + prefix + "etcd-drill rehearse " + shell.Join(c.Args()...)
+	args := c.Args()
+	for i, arg := range args { // a value can be a script with its arguments
+		args[i] = secret.Mask(arg)
+	}
+	return assignments.String() + prefix + "etcd-drill rehearse " + shell.Join(args...)
 }
 
 func (flags Flags) without(drop func(Flag) bool) Flags {

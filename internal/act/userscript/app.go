@@ -67,7 +67,7 @@ func (a *App) Call(ctx context.Context, argument string, background bool) (AppRe
 		return AppResult{}, err
 	}
 	tail, err := io.ReadAll(io.NewSectionReader(output, max(info.Size()-bufferedBytes, 0), bufferedBytes))
-	text := masker(a.Secrets).Replace(string(tail))
+	text := masker(a.Command, a.Env, a.Secrets).Mask(string(tail))
 	causes := diagnostics(text)
 	if status.Signaled() {
 		causes += "\nsignal: " + status.Signal().String()

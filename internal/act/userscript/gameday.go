@@ -42,12 +42,13 @@ func WriteEnvironment(gameDir string, env []string) error {
 	return nil
 }
 
-// SaveCommands copies the players' command log from the game directory to the run directory, and returns the commands.
+// SaveCommands copies the players' command log from the game directory to the run directory, without secrets, and returns the commands.
 func SaveCommands(gameDir, runDir string) ([]PlayerCommand, error) {
 	history, err := bounded.ReadFile(filepath.Join(gameDir, commandsFile), bounded.Record)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil // no player has joined
 	}
+	history = []byte(masker(nil, nil, nil).Mask(string(history)))
 	if err == nil {
 		err = os.WriteFile(filepath.Join(runDir, commandsFile), history, 0o600)
 	}

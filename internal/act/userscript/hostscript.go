@@ -13,21 +13,25 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/internal/ops/node"
 	"github.com/etcd-drill/etcd-drill/internal/sys/problem"
-	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
 // ErrForRealHosts means that a runbook or a backup command is evidently meant for real hosts, and could damage this machine.
 var ErrForRealHosts = errors.New("seems to be written for real hosts")
 
+// ErrOnMemberHost means that a runbook or a restore command would have permission to change a member of this machine.
+var ErrOnMemberHost = errors.New("could change a real member's data")
+
 const (
-	// allowMarker is the text of the comment that exempts a script from RefuseHostScripts.
+	// allowMarker is the text of the comment that confirms a script; see refuseHostScript.
 	allowMarker = "etcd-drill: allow-host-commands"
 	// maxScripts limits the number of files that are read for one command.
 	maxScripts = 100
+	// backupFlag specifies the only script that has no reason to stop a member or to replace its data.
+	backupFlag = "--backup-command"
 )
 
-// RefuseHostScripts returns an error wrapping ErrForRealHosts if one of the commands must not run on this machine. Each is a resolved
-// command line, or nil.
+// RefuseHostScripts returns an error wrapping ErrForRealHosts or ErrOnMemberHost if one of the commands must not run on this machine. Each
+// is a resolved command line, or nil.
 func RefuseHostScripts(ctx context.Context, runbook, backupCommand, restoreCommand []string) error {
 	if len(runbook)+len(backupCommand)+len(restoreCommand) == 0 {
 		return nil
@@ -35,7 +39,7 @@ func RefuseHostScripts(ctx context.Context, runbook, backupCommand, restoreComma
 	members := node.FindInstalled(ctx, "/")
 	return cmp.Or(
 		refuseHostScript("--runbook", runbook, members),
-		refuseHostScript("--backup-command", backupCommand, members),
+		refuseHostScript(backupFlag, backupCommand, members),
 		refuseHostScript("--restore-command", restoreCommand, members),
 	)
 }
@@ -51,51 +55,66 @@ func OwnMemberWarning(ctx context.Context, subject string) string {
 }
 
 // refuseHostScript reads the command line, the text files in it, and the scripts that those files refer to. members are this machine's
-// own. It refuses the command in two cases:
+// own. It always refuses a command that mentions the unit, the manifest or the data directory of one of them. Unless a comment confirms
+// the script, it also refuses:
 //
-//   - They mention a tool, a path or the port of a real host, and none of the files uses a DRILL_ variable.
-//   - They mention the unit, the manifest or the data directory of one of the members.
+//   - A command that mentions a tool, a path or the port of a real host, if none of the files uses a DRILL_ variable.
+//   - A runbook or a restore command that uses a tool for real hosts, or that can write to the data of one of the members.
 //
 // Comments and commands that only fetch a backup do not count. The error never quotes a script, which may contain secrets.
 func refuseHostScript(flag string, argv []string, members []node.Installed) error {
+	found := scanCommand(argv, newOwnMembers(members))
+	restores := flag != backupFlag
+	exposed := slices.IndexFunc(members, func(m node.Installed) bool { return found.sudo || m.IsWritable() })
+	switch {
+	case len(argv) == 0:
+	case found.member != mention{}:
+		return refusal(flag, ErrForRealHosts, found.member.String()+", which belongs to this machine's own etcd member: "+
+			found.member.member.String(), adaptOrObserve)
+	case found.allowed:
+	case !found.adapted && found.host != mention{}:
+		return refusal(flag, ErrForRealHosts, found.host.String()+", and no DRILL_* variable is used", adaptOrObserve+confirm)
+	case restores && found.tool != mention{}:
+		return refusal(flag, ErrForRealHosts, found.tool.String()+", which can reach a real member", adaptOrObserve+confirm)
+	case restores && exposed >= 0:
+		return refusal(flag, ErrOnMemberHost, "this machine has "+describeOwn(members[exposed:exposed+1]),
+			"Run the test on a different machine, or as a user who cannot write to that data."+confirm)
+	}
+	return nil
+}
+
+// scanCommand returns the first mention of each kind in a command's files and in its command line. A comment in one of the command
+// line's files confirms the whole command, and one in a different script confirms only that script.
+func scanCommand(argv []string, own ownMembers) (all scan) {
 	files, words := splitCommandLine(argv)
-	own := newOwnMembers(members)
-	var scans []*scan
 	direct := len(files)
+	merge := func(s *scan) {
+		all.member = cmp.Or(all.member, s.memberMention())
+		all.adapted = all.adapted || s.adapted
+		if !s.allowed {
+			all.host = cmp.Or(all.host, s.host)
+			all.tool = cmp.Or(all.tool, s.tool)
+			all.sudo = all.sudo || s.sudo
+		}
+	}
 	for i := 0; i < len(files) && i < maxScripts; i++ { // the loop adds files
 		s := scanFile(files[i], own)
-		switch {
-		case s.allowed && i < direct:
-			return nil
-		case s.allowed:
-			s = &scan{adapted: s.adapted}
-		}
-		scans = append(scans, s)
+		merge(s)
+		all.allowed = all.allowed || s.allowed && i < direct
 		for _, path := range s.scripts {
 			if !slices.Contains(files, path) {
 				files = append(files, path)
 			}
 		}
 	}
-	adapted := slices.ContainsFunc(scans, func(s *scan) bool { return s.adapted })
 	commandLine := &scan{own: own}
 	commandLine.addLine(strings.Join(words, " "), 0)
-	var host, member mention
-	for _, s := range append(scans, commandLine) {
-		host = cmp.Or(host, s.host)
-		member = cmp.Or(member, s.memberMention())
+	commandLine.adapted = false
+	if len(argv) > 0 && isScript(argv[0]) { // its arguments are not commands
+		commandLine.tool = mention{}
 	}
-	switch {
-	case !adapted && host != mention{}:
-		reason := "and no DRILL_* variable is used"
-		if len(members) > 0 {
-			reason += ". This machine has " + describeOwn(members)
-		}
-		return refusal(flag, host, reason)
-	case member != mention{}:
-		return refusal(flag, member, "which belongs to this machine's own etcd member: "+member.member.String())
-	}
-	return nil
+	merge(commandLine)
+	return all
 }
 
 // describeOwn lists this machine's members, as the object of a sentence.
@@ -110,20 +129,19 @@ func describeOwn(members []node.Installed) string {
 	return "its own etcd members: " + strings.Join(descriptions, "; ")
 }
 
-func refusal(flag string, m mention, reason string) error {
-	where := fmt.Sprintf("line %d of %s", m.line, shell.Path(m.file))
-	override := "add this comment to it"
-	if m.file == "" {
-		where = "the command line"
-		override = "put it in a script that has this comment"
-	}
-	refused := fmt.Errorf("%s: the command %w, so it was not run: %s mentions %s, %s.\n"+
-		"It would run on this machine with your permissions, not in a sandbox", flag, ErrForRealHosts, where, shell.Escape(m.word), reason)
-	return problem.Next(refused, "You have two options:\n"+
-		"  - Replace every command for real hosts with one that uses the test cluster's DRILL_* variables (docs/runbook.md).\n"+
-		"  - Run it unchanged on a disposable cluster, under `etcd-drill observe --require-restore` (docs/unchanged-runbook.md).\n"+
-		"If it is safe to run on this machine, %s:\n"+
-		"  # %s", override, allowMarker)
+// The remedies of a refusal.
+const (
+	adaptOrObserve = "You have two options:\n" +
+		"  - Replace every command for real hosts with one that uses the test cluster's DRILL_* variables (docs/runbook.md).\n" +
+		"  - Run it unchanged on a disposable cluster, under `etcd-drill observe --require-restore` (docs/unchanged-runbook.md)."
+	confirm = "\nIf it is safe to run on this machine, add this comment to the script, or to a script that calls the command:\n" +
+		"  # " + allowMarker
+)
+
+func refusal(flag string, kind error, reason, remedy string) error {
+	refused := fmt.Errorf("%s: the command %w, so it was not run: %s.\n"+
+		"It would run on this machine with your permissions, not in a sandbox", flag, kind, reason)
+	return problem.Next(refused, "%s", remedy)
 }
 
 // splitCommandLine returns the files that a command line refers to, and its words. Only the last element of the executable's path is

@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"cmp"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -12,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/etcd-drill/etcd-drill/internal/ops/node"
+	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
 const (
@@ -30,6 +32,14 @@ type mention struct {
 	member node.Installed // set if the word refers to a member of this machine
 }
 
+// String says where the word is, as a sentence without a period.
+func (m mention) String() string {
+	if m.file == "" {
+		return "the command line mentions " + shell.Escape(m.word)
+	}
+	return fmt.Sprintf("line %d of %s mentions %s", m.line, shell.Path(m.file), shell.Escape(m.word))
+}
+
 // scan holds what has been found in a file or a command line. It keeps the first mention of each kind.
 type scan struct {
 	file    string
@@ -40,6 +50,8 @@ type scan struct {
 	adapted bool     // the code mentions DRILL_
 	scripts []string // the scripts that the code refers to
 	host    mention  // a tool, a path or the port of any real host
+	tool    mention  // a tool that controls real hosts
+	sudo    bool     // the code can gain root's permissions
 	member  mention  // a unit or a path of one of this machine's members
 	// unitValue is a member's unit as the value of a variable or a YAML key. It counts only if controlsVariableUnit is set.
 	unitValue            mention
@@ -129,6 +141,10 @@ func (s *scan) addLine(code string, number int) {
 			if name := c.hostName(i); name != "" {
 				s.note(&s.host, mention{line: w.line, word: name})
 			}
+			if name := c.toolName(i); name != "" {
+				s.note(&s.tool, mention{line: w.line, word: name})
+			}
+			s.sudo = s.sudo || isProgram(w.text, "sudo", "doas") && !c.onlyPrints()
 			if path, member := s.own.findPath(w.text, s.lookups < maxLookups); path != "" {
 				s.note(&s.member, mention{line: w.line, word: path, member: member})
 			}

@@ -12,9 +12,10 @@ import (
 
 // These tests only read the scripts. They never run them.
 
+// ownTestMembers returns members whose directories do not exist, so that not even root can write to them.
 func ownTestMembers() []node.Installed {
 	return []node.Installed{
-		{Name: "h1", DataDir: "/var/lib/etcd/default", Unit: "etcd.service"},
+		{Name: "h1", DataDir: "/var/lib/etcd/absent", Unit: "etcd.service"},
 		{Name: "cp1", DataDir: "/mnt/disk/store", WALDir: "/mnt/wal", Manifest: "/etc/kubernetes/manifests/etcd.yaml"},
 	}
 }
@@ -37,7 +38,7 @@ func expectRefusal(t *testing.T, err error, want string) {
 	switch {
 	case want == "" && err != nil:
 		t.Errorf("refused: %v", err)
-	case want != "" && (!errors.Is(err, ErrForRealHosts) || !strings.Contains(err.Error(), want)):
+	case want != "" && (!errors.Is(err, ErrForRealHosts) && !errors.Is(err, ErrOnMemberHost) || !strings.Contains(err.Error(), want)):
 		t.Errorf("got %v, want a refusal with %q", err, want)
 	}
 }
@@ -80,23 +81,28 @@ func TestScriptForRealHosts(t *testing.T) {
 		strings.Repeat("true\n", 100_000) + "docker ps":   "line 100002 docker,",
 		strings.Repeat("true; ", 100_000) + "\ndocker ps": "line 3 docker,",
 
-		"systemctl start minio\nrestore $DRILL_BACKUP":                 "",
-		"# " + allowMarker + "\nsystemctl stop etcd":                   "",
-		"systemctl stop etcd #" + allowMarker + " (in a VM)\r\n":       "",
-		"# systemctl stop etcd\ntrue # ssh\n\t# /var/lib/etcd":         "",
-		"#" + strings.Repeat(" docker", 100_000):                       "",
-		"curl localhost:23790 localhost:12379 localhost:2379$n a2379b": "",
-		"ls /var/lib/etcd-drill $tmp/var/lib/etcd ~/.ssh /srv/docker":  "",
-		"exec unpack\n\x00\ndocker ps":                                 "",
+		"ssh a 'systemctl stop etcd'\nrestore $DRILL_BACKUP": "line 2 ssh,",
+		"rsync -a $DRILL_m1_DATA_DIR/ ${host}:data/":         "line 2 rsync,",
+		"echo systemctl stop $DRILL_NAME | sh":               "line 2 systemctl,",
+
+		"ssh a cat b.db >$DRILL_BACKUP; scp a:b.db .; rsync b.db ${DRILL_STORE:-.}": "",
+		"echo no systemctl for $DRILL_NAME; echo no ssh >&2":                        "",
+		"# " + allowMarker + "\nsystemctl stop etcd":                                "",
+		"systemctl stop etcd #" + allowMarker + " (in a VM)\r\n":                    "",
+		"# systemctl stop etcd\ntrue # ssh\n\t# /var/lib/etcd":                      "",
+		"#" + strings.Repeat(" docker", 100_000):                                    "",
+		"curl localhost:23790 localhost:12379 localhost:2379$n a2379b":              "",
+		"ls /var/lib/etcd-drill $tmp/var/lib/etcd ~/.ssh /srv/docker":               "",
+		"exec unpack\n\x00\ndocker ps":                                              "",
 	})
 }
 
 func TestScriptThatOnlyFetchesItsBackup(t *testing.T) {
 	checkScripts(t, ownTestMembers(), "", map[string]string{
-		"ssh -i ~/.ssh/key a 'cat /var/lib/etcd/default/member/snap/db' >b.db":                             "",
+		"ssh -i ~/.ssh/key a 'cat /var/lib/etcd/absent/member/snap/db' >b.db":                              "",
 		`ssh "$(pick)" sudo cat "$(ssh a ls -t /backups | head -1)" | gunzip >b.db`:                        "",
 		"ssh a etcdctl --endpoints https://127.0.0.1:2379 --cacert /etc/kubernetes/ca.crt snapshot save b": "",
-		"scp a:/var/lib/etcd/default/member/snap/db b.db":                                                  "",
+		"scp a:/var/lib/etcd/absent/member/snap/db b.db":                                                   "",
 		"rsync -e ssh a:/backups/b.db . -q":                                                                "",
 		"kubectl --kubeconfig /etc/kubernetes/admin.conf cp etcd-0:/var/lib/etcd/b.db b.db":                "",
 		"pod=$(kubectl get pod -o name)\nkubectl exec $pod -- \\\n tar -C /backups -cf - . | tar x":        "",
@@ -113,7 +119,7 @@ func TestHalfRewrittenScript(t *testing.T) {
 		"- systemd:\n    name: etcd":               "line 3 etcd.service,",
 		"- service: name=etcd state=stopped":       "line 2 etcd.service,",
 		"rm -rf /var/lib/etcd/*":                   "line 2 /var/lib/etcd,",
-		"mv /var/lib/etcd/default{,.old}":          "line 2 /var/lib/etcd/default,",
+		"mv /var/lib/etcd/absent{,.old}":           "line 2 /var/lib/etcd/absent,",
 		"dir=/mnt/disk/store/member":               "line 2 /mnt/disk/store, which belongs to this machine's own etcd member: cp1",
 		"- file: {path: /mnt/wal, state: absent}":  "line 2 /mnt/wal,",
 		"mv /etc/kubernetes/manifests/*.yaml /tmp": "line 2 /etc/kubernetes/manifests,",
@@ -125,9 +131,8 @@ func TestHalfRewrittenScript(t *testing.T) {
 		"echo restarting service etcd":                  "",
 		"cp /var/lib/etcd/b.db /mnt/disk/store2 /mnt":   "",
 		`mkdir "$tmp"/var/lib/etcd /var/lib/etcd-drill`: "",
-		"# " + allowMarker + "\nsystemctl stop etcd":    "",
 	}
-	const adapted = "backup=$DRILL_BACKUP\n"
+	const adapted = "backup=$DRILL_BACKUP # " + allowMarker + "\n" // the comment never exposes this machine's own member
 	checkScripts(t, ownTestMembers(), adapted, cases)
 	for text := range cases {
 		cases[text] = ""
@@ -141,7 +146,7 @@ func TestCommandForRealHosts(t *testing.T) {
 		"play.yml":        "- hosts: etcd\n  tasks:\n    - file: path=/var/lib/etcd state=absent\n",
 		"wrapper":         "#!/bin/sh\nexec \"$(dirname \"$0\")/real.sh\" \"$(dirname \"$0\")/wrapper\"\n",
 		"adapted.sh":      "restore $DRILL_BACKUP\n",
-		"adapted-wrapper": "#!/bin/sh\ndocker start minio\n. ${0%/*}/adapted.sh\n",
+		"adapted-wrapper": "#!/bin/sh\ncurl localhost:2379\n. ${0%/*}/adapted.sh\n",
 		"binary":          "\x7fELF\x00\nsystemctl\n",
 	})
 	link := filepath.Join(t.TempDir(), "link")
@@ -156,6 +161,7 @@ func TestCommandForRealHosts(t *testing.T) {
 		"DIR/binary DRILL_X=1 DIR/real.sh":      "line 2 of DIR/real.sh mentions systemctl,",
 		"DIR/binary -rf /var/lib/etcd":          "the command line mentions /var/lib/etcd,",
 		"/usr/bin/systemctl restart etcd":       "the command line mentions systemctl,",
+		"/usr/bin/ssh a DIR/adapted.sh":         "the command line mentions ssh,",
 		"DIR/binary":                            "",
 		"DIR/adapted-wrapper":                   "",
 		"DIR/adapted.sh docker /etc/kubernetes": "",
@@ -176,6 +182,17 @@ func TestLinkToOwnDataDirectory(t *testing.T) {
 		t.Fatal(err)
 	}
 	checkScripts(t, []node.Installed{{DataDir: data}}, "", map[string]string{"rm -rf $DRILL_X " + link + "/member": "line 1 " + data})
+}
+
+func TestScriptOnAMembersHost(t *testing.T) {
+	const hidden = "rm -r $SITE_DATA/member; restore $DRILL_BACKUP"
+	writable := []node.Installed{{Name: "h1", DataDir: t.TempDir()}}
+	checkScripts(t, writable, "", map[string]string{hidden: "this machine has its own etcd member: h1", hidden + " # " + allowMarker: ""})
+	checkScripts(t, ownTestMembers()[1:], "", map[string]string{hidden: "", "sudo " + hidden: "this machine has its own etcd member: cp1"})
+
+	dir := writeScripts(t, map[string]string{"save": "save $DRILL_STORE; ssh a 'cat >b.db' <b.db"})
+	expectRefusal(t, refuseHostScript(backupFlag, []string{dir + "/save"}, writable), "")
+	expectRefusal(t, refuseHostScript("--runbook", nil, writable), "")
 }
 
 // The examples must also run on a machine that has its own etcd.

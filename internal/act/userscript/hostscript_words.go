@@ -147,6 +147,28 @@ func (c simpleCommand) withoutFetch() simpleCommand {
 	return c
 }
 
+func isHostTool(word string) bool {
+	return isProgram(word, "systemctl", "ssh", "kubectl", "crictl", "docker")
+}
+
+// remotePath matches an argument such as HOST:/dir or ${host}:dir, but not ${NAME:-/dir}.
+var remotePath = regexp.MustCompile(`^([^/{]|\{\w+\})+:`)
+
+// toolName returns the name of the tool at index i if it controls real hosts or uploads to them, and otherwise "".
+func (c simpleCommand) toolName(i int) string {
+	word := c.words[i].text
+	isRemote := func(w scriptWord) bool { return remotePath.MatchString(w.text) }
+	if !c.onlyPrints() && (isHostTool(word) || isProgram(word, "scp", "rsync") && slices.ContainsFunc(c.words[i:], isRemote)) {
+		return filepath.Base(word)
+	}
+	return ""
+}
+
+// onlyPrints reports whether the command prints a message that no other command reads.
+func (c simpleCommand) onlyPrints() bool {
+	return isProgram(c.words[0].text, "echo", "printf") && (!c.captured || c.words[len(c.words)-1].text == "&2")
+}
+
 // clientPort matches etcd's default client port, but not a longer port that starts with it.
 var clientPort = regexp.MustCompile(`(^|:|:-)2379($|[^\w$.-])`)
 
@@ -154,7 +176,7 @@ var clientPort = regexp.MustCompile(`(^|:|:-)2379($|[^\w$.-])`)
 func (c simpleCommand) hostName(i int) string {
 	word := c.words[i].text
 	switch {
-	case isProgram(word, "systemctl", "ssh", "kubectl", "crictl", "docker"):
+	case isHostTool(word):
 		return filepath.Base(word)
 	case isProgram(word, "etcd-drill") && i+1 < len(c.words) && c.words[i+1].text == "restore": // it finds the local member by itself
 		return "etcd-drill restore"

@@ -5,8 +5,10 @@ import (
 	"bytes"
 	"errors"
 	"os"
-	"strings"
+	"slices"
 	"syscall"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/secret"
 )
 
 const (
@@ -66,23 +68,13 @@ func readLine(r *bufio.Reader) (line string, truncated, hasEndMark bool, err err
 // lastBytes returns the last n bytes of data, or all of data if it is shorter.
 func lastBytes(data []byte, n int) []byte { return data[max(len(data)-n, 0):] }
 
-// masker returns a Replacer that replaces secrets with a placeholder.
-func masker(secrets []string) *strings.Replacer {
-	var pairs []string
-	for _, secret := range secrets {
-		if secret != "" {
-			pairs = append(pairs, secret, "[secret]")
-		}
-	}
-	return strings.NewReplacer(pairs...)
+// masker returns the Masker for the output of a command, which may also inherit this process's environment.
+func masker(command, env, secrets []string) *secret.Masker {
+	return secret.NewMasker(slices.Concat(os.Environ(), env), command, secrets...)
 }
 
 // markTruncated marks a masked line as truncated. It also removes the end of the line, because a secret that was cut in half
 // there is not recognized by the masker.
-func markTruncated(line string, secrets []string) string {
-	longest := 0
-	for _, secret := range secrets {
-		longest = max(longest, len(secret))
-	}
-	return line[:max(len(line)-longest, 0)] + " [line truncated]\n"
+func markTruncated(line string, mask *secret.Masker) string {
+	return line[:max(len(line)-mask.Longest(), 0)] + " [line truncated]\n"
 }

@@ -29,7 +29,7 @@ type Script struct {
 	Dir     string // the working directory
 	// Log is the file to which the output is appended. Only the beginning and the end of a large log are kept.
 	Log string
-	// Secrets are masked in the log.
+	// Secrets are masked in the log, in addition to those that the package secret recognizes.
 	Secrets []string
 	// Step, if not nil, is called with the name of each step that the script announces, up to maxSteps times.
 	Step func(name string)
@@ -108,12 +108,12 @@ func (s Script) openOutput() (output *os.File, logDone <-chan struct{}, err erro
 
 // copyLines copies the output to the log until EOF. It reports steps, and calls onEndMark when it reads endMark.
 func (s Script) copyLines(log *os.File, output *bufio.Reader, onEndMark func()) {
-	mask := masker(s.Secrets)
+	mask := masker(s.Command, s.Env, s.Secrets)
 	for steps := 0; ; {
 		line, truncated, hasEndMark, err := readLine(output)
-		line = mask.Replace(line)
+		line = mask.Mask(line)
 		if truncated {
-			line = markTruncated(line, s.Secrets)
+			line = markTruncated(line, mask)
 		}
 		_ = appendBounded(log, line) // a full disk stops the drill elsewhere
 		if s.tail != nil {

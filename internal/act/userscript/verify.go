@@ -70,7 +70,7 @@ func (c Check) Run(ctx context.Context) (CheckResult, error) {
 	if err := errors.Join(err, KillAll(context.WithoutCancel(ctx), mark)); err != nil {
 		return CheckResult{}, err
 	}
-	text := masker(c.Secrets).Replace(string(output.data))
+	text := masker(c.Command, c.Env, c.Secrets).Mask(string(output.data))
 	return CheckResult{
 		State:  cmd.ProcessState,
 		Output: lastLines(text),

@@ -36,6 +36,14 @@ func (m Installed) String() string {
 	return shell.Quote(m.Name) + " (" + details + ")"
 }
 
+// IsWritable reports whether the current user can change the member's data.
+func (m Installed) IsWritable() bool {
+	const write = 2 // W_OK of access(2)
+	return slices.ContainsFunc([]string{m.DataDir, filepath.Join(m.DataDir, "member"), m.WALDir}, func(dir string) bool {
+		return syscall.Access(dir, write) == nil
+	})
+}
+
 // FindInstalled returns the members under the root directory. Unlike Discover, it only reads files: it asks neither systemd nor etcd. It
 // skips what it cannot read or understand. A unit without data is not a member, because a package installs one.
 func FindInstalled(ctx context.Context, root string) (members []Installed) {

@@ -1,0 +1,185 @@
+// Package secret masks the values of variables and flags with secret-like names, and passwords in URLs. Users upload run directories, and
+// CI systems publish what is printed.
+package secret
+
+import (
+	"cmp"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// Placeholder replaces a secret.
+const Placeholder = "[secret]"
+
+const (
+	// minBytes is the length of the shortest value that is masked where it appears without its name.
+	minBytes = 4
+	// wordBytes is the length below which such a value is masked only as a whole word, because other words may contain it by chance.
+	wordBytes = 8
+	// maxValues limits the values that a Masker learns from text.
+	maxValues = 100
+	// argument matches a word of a shell or a JSON string.
+	argument = `((?:'[^'\n]*'|\\')+|"[^"\n]*"|[^\s'"]\S*)`
+)
+
+var (
+	// secretName matches a name whose words are in lower case and separated by underscores. "key" alone usually means a key in etcd.
+	secretName = regexp.MustCompile(`secret|passw|passphrase|token|credential|(api|access|private|account)key|connection_?string|` +
+		`(^|_)(pass|pw|creds|sas|pat|sig|signature)(_|$)|sshpass|._(key|pwd|auth)$`)
+	// publicName matches the names that only describe a secret, and etcd's tokens that are not secret.
+	publicName = regexp.MustCompile(`_(file|path|dir|name|stdin|ttl)$|(cluster|^drill)_token$|^(drill|etcdctl)_key$`)
+	wordStart  = regexp.MustCompile(`([a-z0-9])([A-Z])`)
+
+	// named matches a name up to its value: NAME=, --name=, "name": and --name followed by a space.
+	named = regexp.MustCompile(`([\w.-]+)=|"([\w.-]+)": ?|(?:^|\s)(--?[a-zA-Z][\w.-]*)[ \t]+`)
+	value = regexp.MustCompile(`^` + argument)
+	// embedded matches a password in a URL, in a login of the form USER:PASSWORD, and in an HTTP header. One of its groups is the password.
+	embedded = regexp.MustCompile(`://[^\s/:@]*:([^\s/]+)@|(?:(?:^|\s)(?:--user|-u)[= ]|_USER=)['"]?[\w.@-]+:([^\s'"]+)|` +
+		`(?i:authorization: *(?:bearer|basic|token) +|x-[\w-]*(?:token|key): *)([^\s'"]+)`)
+	// harmless matches the values of switches, those of etcd's --auth-token, and references to a secret.
+	harmless = regexp.MustCompile(`^(?i:|true|false|yes|no|none|null|simple|jwt,.*|\d{1,5}|\$\{?\w+\}?|\[secret\].*)$`)
+)
+
+// isSecretName reports whether the name of a variable or a flag suggests that its value is secret.
+func isSecretName(name string) bool {
+	name = strings.ToLower(wordStart.ReplaceAllString(strings.TrimLeft(name, "-"), "${1}_$2"))
+	name = strings.NewReplacer("-", "_", ".", "_").Replace(name)
+	return secretName.MatchString(name) && !publicName.MatchString(name)
+}
+
+// isSecretValue reports whether the value of a secret-like name can be a secret, rather than the file that holds it.
+func isSecretValue(text string) bool {
+	if strings.Contains(text, "/") {
+		if _, err := os.Stat(text); err == nil {
+			return false
+		}
+	}
+	return !harmless.MatchString(text)
+}
+
+// Masker masks the secrets of one script. It remembers those that it has seen with their names, so it is not safe for concurrent use.
+type Masker struct {
+	values  []string // the longest first
+	learned int
+}
+
+// NewMasker returns a Masker for the output of a command. env has entries of the form NAME=VALUE. known lists further secrets.
+func NewMasker(env, argv []string, known ...string) *Masker {
+	m := &Masker{}
+	for _, text := range known {
+		m.add(text)
+	}
+	words := slices.Concat(env, argv)
+	for i, word := range words {
+		name, text, isAssignment := strings.Cut(word, "=")
+		if !isAssignment && strings.HasPrefix(word, "-") && i+1 < len(words) && !strings.HasPrefix(words[i+1], "-") {
+			text = words[i+1]
+		}
+		if isSecretName(name) && isSecretValue(text) {
+			m.add(text)
+		}
+		for _, at := range find(name + "=" + text) {
+			m.add((name + "=" + text)[at[0]:at[1]])
+		}
+	}
+	return m
+}
+
+// add adds each line of a secret, also as `set -x` quotes it.
+func (m *Masker) add(text string) {
+	for line := range strings.Lines(text) {
+		line = strings.TrimSpace(line)
+		for _, form := range []string{line, strings.ReplaceAll(line, "'", `'\''`)} {
+			if len(form) >= minBytes && !slices.Contains(m.values, form) {
+				m.values = append(m.values, form)
+			}
+		}
+	}
+	slices.SortStableFunc(m.values, func(a, b string) int { return cmp.Compare(len(b), len(a)) })
+}
+
+// Longest returns the length of the longest secret. Text that is cut off can end in part of one, which Mask does not recognize.
+func (m *Masker) Longest() int {
+	if len(m.values) == 0 {
+		return 0
+	}
+	return len(m.values[0])
+}
+
+// Mask replaces the secrets in text with Placeholder.
+func (m *Masker) Mask(text string) string {
+	text = m.maskValues(text)
+	var masked strings.Builder
+	done := 0
+	for _, at := range find(text) {
+		if at[0] >= done {
+			masked.WriteString(text[done:at[0]] + Placeholder)
+		}
+		done = max(done, at[1])
+		found := text[at[0]:at[1]]
+		isProse := strings.Trim(found, "abcdefghijklmnopqrstuvwxyz") == "" // as in "--password requires a value"
+		if len(found) >= wordBytes && !isProse && m.learned < maxValues {
+			m.learned++
+			m.add(found)
+		}
+	}
+	return m.maskValues(masked.String() + text[done:])
+}
+
+func (m *Masker) maskValues(text string) string {
+	for _, secret := range m.values {
+		switch {
+		case !strings.Contains(text, secret) || strings.Contains(Placeholder, secret):
+		case len(secret) >= wordBytes:
+			text = strings.ReplaceAll(text, secret, Placeholder)
+		default:
+			text = regexp.MustCompile(`(^|\W)`+regexp.QuoteMeta(secret)+`($|\W)`).ReplaceAllString(text, "${1}"+Placeholder+"$2")
+		}
+	}
+	return text
+}
+
+// Mask masks the secrets that a command line or a message reveals by itself.
+func Mask(text string) string { return new(Masker).Mask(text) }
+
+// find returns the start and the end of each secret in text that its context gives away, in order.
+func find(text string) (found [][2]int) {
+	add := func(start, end int) {
+		if isSecretValue(text[start:end]) {
+			found = append(found, [2]int{start, end})
+		}
+	}
+	for _, at := range embedded.FindAllStringSubmatchIndex(text, -1) {
+		add(group(at))
+	}
+	for next := 0; ; {
+		at := named.FindStringSubmatchIndex(text[next:])
+		if at == nil {
+			break
+		}
+		start, end := group(at)
+		name := text[next+start : next+end]
+		isSeparate := at[6] >= 0
+		next += at[1]
+		if !isSecretName(name) {
+			continue
+		}
+		switch word := value.FindString(text[next:]); {
+		case word == "" || isSeparate && word[0] == '-':
+		case word[0] == '"' || word[0] == '\'':
+			add(next+1, next+len(word)-1)
+		default:
+			add(next, next+len(strings.TrimRight(word, `'"`)))
+		}
+	}
+	slices.SortFunc(found, func(a, b [2]int) int { return cmp.Compare(a[0], b[0]) })
+	return found
+}
+
+// group returns the position of the first group that is part of a match.
+func group(match []int) (start, end int) {
+	i := 2 + slices.IndexFunc(match[2:], func(index int) bool { return index >= 0 })
+	return match[i], match[i+1]
+}
