@@ -67,8 +67,9 @@ func flagTopics(command string) []flagTopic {
 			{title: "Cleanup", flags: "run force cache older-than dry-run"},
 			{title: "Kubernetes runtime", flags: "runtime kubeconfig context namespace"},
 		},
-		"doctor": {{title: "What to check", flags: "runtime etcd"}},
-		"open":   {{title: "Backup", flags: "max-unpacked"}},
+		"doctor":  {{title: "What to check", flags: "runtime etcd"}},
+		"inspect": {{title: "Backup", flags: "max-unpacked"}},
+		"open":    {{title: "Backup", flags: "max-unpacked"}},
 	}
 	return append(own[command], []flagTopic{
 		{title: "Disaster", flags: "fault lose scenario within during survivors disaster history"},

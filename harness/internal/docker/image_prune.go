@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -129,7 +130,8 @@ func (r *Runtime) removeUnused(ctx context.Context, old importedImage) (err erro
 		}
 	}
 	// The engine itself protects only the last name of an image that a container uses.
-	users, err := r.engine.ContainerList(ctx, client.ContainerListOptions{All: true, Filters: make(client.Filters).Add("ancestor", old.id)})
+	id := strings.TrimPrefix(old.id, "sha256:") // Podman matches only a bare ID, and Docker accepts both forms
+	users, err := r.engine.ContainerList(ctx, client.ContainerListOptions{All: true, Filters: make(client.Filters).Add("ancestor", id)})
 	if err != nil || len(users.Items) > 0 {
 		return err
 	}

@@ -65,7 +65,7 @@ func runtimeWithImages(t *testing.T, images []listedImage) (*Runtime, func() []s
 		for _, image := range images {
 			_, digest, _ := strings.Cut(image.tag, ":")
 			items = append(items, map[string]any{
-				"Id":       "id-" + digest,
+				"Id":       "sha256:id-" + digest,
 				"RepoTags": []string{image.tag},
 				"Labels":   map[string]string{labelImage: digest},
 				"Created":  time.Now().AddDate(0, 0, -image.days).Unix(),
@@ -76,7 +76,7 @@ func runtimeWithImages(t *testing.T, images []listedImage) (*Runtime, func() []s
 	mux.HandleFunc("GET /v1.41/containers/json", func(w http.ResponseWriter, r *http.Request) {
 		containers := []struct{}{}
 		for _, image := range images {
-			if _, digest, _ := strings.Cut(image.tag, ":"); image.hasContainer && strings.Contains(r.FormValue("filters"), "id-"+digest) {
+			if _, digest, _ := strings.Cut(image.tag, ":"); image.hasContainer && strings.Contains(r.FormValue("filters"), `"id-`+digest) {
 				containers = append(containers, struct{}{})
 			}
 		}

@@ -21,14 +21,18 @@ func (r *Runtime) createContainer(ctx context.Context, options client.ContainerC
 		if image.Config != nil {
 			unsetConflicts(&config, image.Config.Env)
 		}
+		if unset := unsetVariables(config.Env); r.facts.podman && len(unset) > 0 {
+			created.ID, err = createOnPodman(ctx, r.engine, options, unset)
+			return err
+		}
 		created, err = r.engine.ContainerCreate(ctx, options)
 		return err
 	})
 	return created, err
 }
 
-// unsetConflicts removes the inherited variables that conflict with the container's command, unless the container overrides them. In the
-// engine's API, a name without "=" removes a variable.
+// unsetConflicts removes the inherited variables that conflict with the container's command, unless the container overrides them. In
+// Docker's API, a name without "=" removes a variable.
 func unsetConflicts(config *container.Config, inherited []string) {
 	for _, variable := range inherited {
 		name, _, _ := strings.Cut(variable, "=")

@@ -1,13 +1,22 @@
 package docker
 
 import (
+	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
 	"net"
 	"net/http"
+	"net/url"
+	"path"
+	"slices"
+	"strings"
 
+	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/client"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
 )
 
 // correctPodmanInfo makes r.info mean the same for Podman as for Docker (see Podman's pkg/api/handlers/compat/info.go).
@@ -29,20 +38,64 @@ func (r *Runtime) correctPodmanInfo(ctx context.Context) error {
 // isRootlessPodman reads the Rootless field of the engine's info. Podman 4.3 reports rootless mode only in this field, which Docker does
 // not have and the Docker client does not decode.
 func isRootlessPodman(ctx context.Context, engine *client.Client) (bool, error) {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+client.DummyHost+"/info", nil)
+	var info struct{ Rootless bool }
+	err := callPodman(ctx, engine, http.MethodGet, "/info", nil, &info)
+	return info.Rootless, err
+}
+
+// unsetVariables returns the names without "=", which Docker removes from a container's environment.
+func unsetVariables(env []string) []string {
+	return slices.DeleteFunc(slices.Clone(env), func(variable string) bool { return strings.Contains(variable, "=") })
+}
+
+// createOnPodman creates a container without some of its image's variables, and returns its ID. Podman looks up a name without "=" in its
+// own environment, and removes only those in the field UnsetEnv (pkg/api/handlers/compat/containers_create.go), which the Docker client
+// lacks. An empty value is no substitute, because etcd refuses it as a conflict too (pkg/flags/flag.go, verifyEnv).
+func createOnPodman(ctx context.Context, engine *client.Client, options client.ContainerCreateOptions, unset []string) (string, error) {
+	config := *options.Config
+	config.Env = slices.DeleteFunc(slices.Clone(config.Env), func(variable string) bool { return slices.Contains(unset, variable) })
+	body, err := json.Marshal(struct {
+		container.CreateRequest
+		UnsetEnv []string
+	}{
+		CreateRequest: container.CreateRequest{
+			Config:           &config,
+			HostConfig:       cmp.Or(options.HostConfig, &container.HostConfig{}),
+			NetworkingConfig: options.NetworkingConfig,
+		},
+		UnsetEnv: unset,
+	})
 	if err != nil {
-		return false, err
+		return "", err
 	}
+	query := url.Values{"name": {options.Name}}
+	if p := options.Platform; p != nil {
+		query.Set("platform", path.Join(p.OS, p.Architecture, p.Variant))
+	}
+	var created container.CreateResponse
+	err = callPodman(ctx, engine, http.MethodPost, "/containers/create?"+query.Encode(), body, &created)
+	return created.ID, err
+}
+
+// callPodman sends a request that the Docker client cannot express, and decodes the response into result.
+func callPodman(ctx context.Context, engine *client.Client, method, target string, body []byte, result any) error {
+	request, err := http.NewRequestWithContext(ctx, method, "http://"+client.DummyHost+target, bytes.NewReader(body))
+	if err != nil {
+		return err
+	}
+	request.Header.Set("Content-Type", "application/json")
 	dial := func(ctx context.Context, _, _ string) (net.Conn, error) { return engine.Dialer()(ctx) } // uses TLS if the client does
 	response, err := (&http.Transport{DialContext: dial, DisableKeepAlives: true}).RoundTrip(request)
 	if err != nil {
-		return false, err
+		return err
 	}
 	defer response.Body.Close() //nolint:errcheck // read-only
-	if response.StatusCode != http.StatusOK {
-		return false, fmt.Errorf("status %s", response.Status)
+	text, err := bounded.ReadAll(response.Body, bounded.Record)
+	if err != nil {
+		return err
 	}
-	var info struct{ Rootless bool }
-	err = json.NewDecoder(response.Body).Decode(&info)
-	return info.Rootless, err
+	if response.StatusCode >= http.StatusMultipleChoices {
+		return fmt.Errorf("status %s: %s", response.Status, bytes.TrimSpace(text))
+	}
+	return json.Unmarshal(text, result)
 }

@@ -1,11 +1,14 @@
 package docker
 
 import (
+	"encoding/json"
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
 	"testing"
 
+	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/client"
 )
 
@@ -31,4 +34,30 @@ func TestRootlessPodmanIsRecognized(t *testing.T) {
 		}
 		check(t, r.Close())
 	}
+}
+
+func TestPodmanUnsetsConflictingVariables(t *testing.T) {
+	requests := make(chan string, 1)
+	mux := http.NewServeMux()
+	mux.HandleFunc("GET /v1.41/images/etcd/json", func(w http.ResponseWriter, _ *http.Request) {
+		reply(w, map[string]any{"Config": map[string]any{"Env": []string{"ETCD_NAME=theirs", "PATH=/bin"}}})
+	})
+	mux.HandleFunc("POST /containers/create", func(w http.ResponseWriter, r *http.Request) {
+		var body struct{ Cmd, Env, UnsetEnv []string }
+		err := json.NewDecoder(r.Body).Decode(&body)
+		requests <- fmt.Sprint(r.URL.RawQuery, body, err)
+		reply(w, map[string]string{"Id": "created"})
+	})
+	server := httptest.NewServer(mux)
+	defer server.Close()
+	engine, err := client.New(client.WithHost("tcp://"+server.Listener.Addr().String()), client.WithAPIVersion("1.41"))
+	check(t, err)
+	r := &Runtime{engine: engine, facts: engineFacts{podman: true}}
+	config := &container.Config{Image: "etcd", Cmd: []string{"--name=m1"}, Env: []string{"A=b"}}
+	created, err := r.createContainer(t.Context(), client.ContainerCreateOptions{Name: "m1", Config: config})
+	check(t, err)
+	if got, want := <-requests, "name=m1{[--name=m1] [A=b] [ETCD_NAME]} <nil>"; got != want || created.ID != "created" {
+		t.Errorf("got the request %s and the ID %q, want %s", got, created.ID, want)
+	}
+	check(t, r.Close())
 }

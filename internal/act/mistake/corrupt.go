@@ -2,6 +2,7 @@ package mistake
 
 import (
 	"bytes"
+	"context"
 	"crypto/sha256"
 	"errors"
 	"io"
@@ -50,10 +51,10 @@ func FlipBit(file *os.File, size int64, isSnapshot bool) error {
 }
 
 // CopyBackup copies a backup to a path that does not exist. A link becomes a copy of its target, so nothing leads back to the original.
-func CopyBackup(from, to string) (b Backup, err error) {
+func CopyBackup(ctx context.Context, from, to string) (b Backup, err error) {
 	b.Path = to
 	var largest fs.FileInfo
-	err = copyTree(from, to, func(name string, info fs.FileInfo) {
+	err = copyTree(ctx, from, to, func(name string, info fs.FileInfo) {
 		switch {
 		case largest != nil && os.SameFile(info, largest):
 			b.names = append(b.names, name)
@@ -77,8 +78,8 @@ func CopyBackup(from, to string) (b Backup, err error) {
 }
 
 // CopyTo copies the backup to a path that does not exist, and corrupts that copy unless corrupt is nil.
-func (b Backup) CopyTo(to string, corrupt Corruption) error {
-	if err := copyTree(b.Path, to, func(string, fs.FileInfo) {}); err != nil || corrupt == nil {
+func (b Backup) CopyTo(ctx context.Context, to string, corrupt Corruption) error {
+	if err := copyTree(ctx, b.Path, to, func(string, fs.FileInfo) {}); err != nil || corrupt == nil {
 		return err
 	}
 	for _, name := range b.names {
@@ -100,17 +101,17 @@ func (b Backup) CopyTo(to string, corrupt Corruption) error {
 
 // copyTree copies a file or a directory, and calls copied for each file. It keeps the modification times, by which a restore may choose
 // among the files, and the permission to execute them.
-func copyTree(from, to string, copied func(name string, info fs.FileInfo)) error {
+func copyTree(ctx context.Context, from, to string, copied func(name string, info fs.FileInfo)) error {
 	err := fs.WalkDir(os.DirFS(from), ".", func(name string, entry fs.DirEntry, err error) error { // WalkFiles omits empty directories
-		if err != nil || !entry.IsDir() {
-			return nil //nolint:nilerr // the backup is a file, or WalkFiles reports the error
+		if err != nil || !entry.IsDir() || ctx.Err() != nil { // the backup is a file, or WalkFiles reports the error
+			return context.Cause(ctx)
 		}
 		return os.MkdirAll(filepath.Join(to, name), 0o700)
 	})
 	if err != nil {
 		return err
 	}
-	return ownrecovery.WalkFiles(from, func(name string) error {
+	return ownrecovery.WalkFiles(ctx, from, func(name string) error {
 		source := filepath.Join(from, name)
 		target := filepath.Join(to, name)
 		info, err := os.Stat(source)

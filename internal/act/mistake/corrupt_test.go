@@ -32,8 +32,8 @@ func TestFlipBitChangesOnlyTheChecksumOfASnapshot(t *testing.T) {
 		if err := os.WriteFile(filepath.Join(dir, "original"), c.data, 0o400); err != nil {
 			t.Fatal(err)
 		}
-		backup, err := CopyBackup(filepath.Join(dir, "original"), filepath.Join(dir, "copy"))
-		if err := errors.Join(err, backup.CopyTo(filepath.Join(dir, "corrupt"), FlipBit)); err != nil {
+		backup, err := CopyBackup(t.Context(), filepath.Join(dir, "original"), filepath.Join(dir, "copy"))
+		if err := errors.Join(err, backup.CopyTo(t.Context(), filepath.Join(dir, "corrupt"), FlipBit)); err != nil {
 			t.Fatal(err)
 		}
 		want := bytes.Clone(c.data)
@@ -52,9 +52,9 @@ func TestCorruptionReachesTheLargestFileUnderEachOfItsNames(t *testing.T) {
 		os.WriteFile(filepath.Join(store, "index"), make([]byte, 10), 0o600),
 		os.Symlink(filepath.Join(store, "full.tar"), filepath.Join(store, "latest")),
 	)
-	backup, copyErr := CopyBackup(store, filepath.Join(dir, "copy"))
+	backup, copyErr := CopyBackup(t.Context(), store, filepath.Join(dir, "copy"))
 	corrupt := filepath.Join(dir, "corrupt")
-	if err := errors.Join(err, copyErr, backup.CopyTo(corrupt, Truncate), os.Remove(filepath.Join(corrupt, "empty"))); err != nil {
+	if err := errors.Join(err, copyErr, backup.CopyTo(t.Context(), corrupt, Truncate), os.Remove(filepath.Join(corrupt, "empty"))); err != nil {
 		t.Fatal(err)
 	}
 	if backup.Largest != "full.tar" {

@@ -127,7 +127,7 @@ func checkOneCluster(code string, filled []Directory) error {
 // CopyTo copies the directory to a member's disk, without the files that etcd has only preallocated.
 func (d Directory) CopyTo(ctx context.Context, disk harness.Disk) error {
 	copyTree := func(from, to string) error {
-		return WalkFiles(from, func(name string) error {
+		return WalkFiles(ctx, from, func(name string) error {
 			if path.Ext(name) == ".tmp" {
 				return nil
 			}

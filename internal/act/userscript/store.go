@@ -7,6 +7,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"errors"
+	"io"
 	"io/fs"
 	"maps"
 	"os"
@@ -42,8 +43,8 @@ func stateOf(path string, info fs.FileInfo) (FileState, error) {
 	}
 	state.size = int64(len(data)) // a backup tool may have appended to the file since info was read
 	state.digest = sha256.Sum256(data)
-	plain := decompressed(data)
-	state.plainDigest = sha256.Sum256(plain)
+	plain, digest := decompressed(data)
+	state.plainDigest = digest
 	state.hasValues = workloadValue.Match(plain)
 	state.isBinary = !utf8.Valid(plain)
 	return state, err
@@ -54,24 +55,26 @@ func (f FileState) isPrefixOf(data []byte) bool {
 	return f.size > 0 && int64(len(data)) >= f.size && sha256.Sum256(data[:f.size]) == f.digest
 }
 
-// decompressed returns the contents of gzip data. It returns any other data unchanged.
-func decompressed(data []byte) []byte {
-	reader, err := gzip.NewReader(bytes.NewReader(data))
-	if err != nil {
-		return data
+// decompressed returns the start of the contents of gzip data, and the digest of all contents. Any other data is returned unchanged, and
+// so is data whose contents exceed bounded.Binary.
+func decompressed(data []byte) (start []byte, digest [sha256.Size]byte) {
+	const startBytes = 64 << 20
+	if reader, err := gzip.NewReader(bytes.NewReader(data)); err == nil {
+		hash := sha256.New()
+		contents := io.TeeReader(bounded.Binary.Reader(reader), hash)
+		start, startErr := io.ReadAll(io.LimitReader(contents, startBytes))
+		if _, err := io.Copy(io.Discard, contents); err == nil && startErr == nil {
+			return start, [sha256.Size]byte(hash.Sum(nil))
+		}
 	}
-	plain, err := bounded.ReadAll(reader, bounded.Record)
-	if err != nil {
-		return data
-	}
-	return plain
+	return data, sha256.Sum256(data)
 }
 
 // Files returns the current state of each regular file in the store, by path. Pass the result to Damage after the next backup.
-func (s Store) Files() (map[string]FileState, error) {
+func (s Store) Files(ctx context.Context) (map[string]FileState, error) {
 	files := map[string]FileState{}
 	err := filepath.WalkDir(string(s), func(path string, entry fs.DirEntry, err error) error {
-		if err != nil || !entry.Type().IsRegular() {
+		if err = cmp.Or(context.Cause(ctx), err); err != nil || !entry.Type().IsRegular() {
 			return ignoreNotExist(err)
 		}
 		info, err := entry.Info()
@@ -103,8 +106,8 @@ const corruptEvery = 5
 
 // writtenFiles returns the files that have been created or modified since the file states in before were recorded. An earlier backup that
 // was merely renamed is not among them.
-func (s Store) writtenFiles(before map[string]FileState) (map[string]FileState, error) {
-	files, err := s.Files()
+func (s Store) writtenFiles(ctx context.Context, before map[string]FileState) (map[string]FileState, error) {
+	files, err := s.Files(ctx)
 	return withoutUnchanged(files, before), err
 }
 
@@ -134,8 +137,8 @@ func withoutRotated(files, before map[string]FileState) map[string]FileState {
 //
 // These are the new files, and the overwritten files that hold a backup, such as latest.db. Files that were appended to are ignored,
 // because a backup tool can keep adding increments to earlier backups. If there are no new files, all modified files are returned.
-func (s Store) latestFiles(before map[string]FileState) ([]string, error) {
-	files, err := s.writtenFiles(before)
+func (s Store) latestFiles(ctx context.Context, before map[string]FileState) ([]string, error) {
+	files, err := s.writtenFiles(ctx, before)
 	if err != nil {
 		return nil, err
 	}
@@ -169,7 +172,8 @@ func (s Store) latestFiles(before map[string]FileState) ([]string, error) {
 // values, is a copy of a new file, or is larger than all new files.
 func holdsBackup(data []byte, newFiles []FileState) bool {
 	digest := sha256.Sum256(data)
-	return workloadValue.Match(decompressed(data)) ||
+	plain, _ := decompressed(data)
+	return workloadValue.Match(plain) ||
 		slices.ContainsFunc(newFiles, func(file FileState) bool { return file.digest == digest }) ||
 		!slices.ContainsFunc(newFiles, func(file FileState) bool { return file.size >= int64(len(data)) })
 }
@@ -178,8 +182,8 @@ func holdsBackup(data []byte, newFiles []FileState) bool {
 //
 // It flips a bit in some of the workload's values. In a file without recognizable values, such as a compressed file, it flips a bit in
 // the middle.
-func (s Store) Damage(before map[string]FileState) (damaged int, err error) {
-	paths, err := s.latestFiles(before)
+func (s Store) Damage(ctx context.Context, before map[string]FileState) (damaged int, err error) {
+	paths, err := s.latestFiles(ctx, before)
 	if err != nil {
 		return 0, err
 	}
@@ -236,12 +240,12 @@ const minBinaryBackup = 4096
 //
 // A backup's format is unknown, so its files are those with values of the workload and large binary ones, or else the largest file. Logs
 // and checksum files are not among them. The backup is lost if none of its files remains.
-func (s Store) Lost(before, after map[string]FileState) (name string, err error) {
+func (s Store) Lost(ctx context.Context, before, after map[string]FileState) (name string, err error) {
 	written := withoutRotated(withoutUnchanged(after, before), before)
 	if len(written) == 0 { // the previous run's backup is the latest
 		written = after
 	}
-	current, err := s.Files()
+	current, err := s.Files(ctx)
 	if err != nil || len(written) == 0 {
 		return "", err
 	}
@@ -281,7 +285,7 @@ var ErrNotTruncated = errors.New("the file size limit did not affect the process
 // writing to the store. A failed command always counts as an attempt, because it may have removed its partial output. The error is
 // ErrNotTruncated if the command succeeded and the limit had no effect, for example because a server wrote the file.
 func (s Script) RunTruncated(ctx context.Context, store Store) (tried bool, err error) {
-	before, err := store.Files()
+	before, err := store.Files(ctx)
 	if err != nil {
 		return false, err
 	}
@@ -290,7 +294,7 @@ func (s Script) RunTruncated(ctx context.Context, store Store) (tried bool, err 
 	if err != nil || code != 0 {
 		return true, err
 	}
-	written, err := store.writtenFiles(before)
+	written, err := store.writtenFiles(ctx, before)
 	var exceeded, truncated bool
 	for path, file := range withoutRotated(written, before) {
 		_, existed := before[path] // a process from an earlier run has no limit, and may append to its files

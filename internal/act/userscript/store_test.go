@@ -19,11 +19,11 @@ func TestDamageCorruptsOnlyTheLatestBackupAfterARotation(t *testing.T) {
 	if err := os.WriteFile(latest, []byte("old"), 0o400); err != nil {
 		t.Fatal(err)
 	}
-	before, err := Store(dir).Files()
+	before, err := Store(dir).Files(t.Context())
 	if err := errors.Join(err, os.Rename(latest, previous), os.WriteFile(latest, []byte("12345"), 0o400)); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Store(dir).Damage(before); err != nil {
+	if _, err := Store(dir).Damage(t.Context(), before); err != nil {
 		t.Fatal(err)
 	}
 	for path, want := range map[string]string{previous: "old", latest: "12245"} {
@@ -49,12 +49,12 @@ func TestDamageCorruptsEveryCopyOfTheLatestBackupOnce(t *testing.T) {
 				}
 			}
 			run("printf old >1.db; printf a >log; " + test.before)
-			before, err := Store(dir).Files()
+			before, err := Store(dir).Files(t.Context())
 			if err != nil {
 				t.Fatal(err)
 			}
 			run("printf 12345 >2.db; printf bcde >>log; " + test.backup) // the log has the same size as the backup
-			if _, err := Store(dir).Damage(before); err != nil {
+			if _, err := Store(dir).Damage(t.Context(), before); err != nil {
 				t.Fatal(err)
 			}
 			for file, want := range map[string]string{"1.db": "old", "log": "abcde", "2.db": "12245", "latest.db": "12245"} {
@@ -100,12 +100,12 @@ func TestDamageFindsTheLatestBackupAmongOtherNewFiles(t *testing.T) {
 				return contents
 			}
 			run("printf 'w01 s000000 older' >older.db; printf 'w01 s000001 old' >latest.db; echo 1 >index; touch -t 202601010000 *")
-			before, err := store.Files()
+			before, err := store.Files(t.Context())
 			if err != nil {
 				t.Fatal(err)
 			}
 			saved := run(test.backup)
-			if _, err := store.Damage(before); err != nil {
+			if _, err := store.Damage(t.Context(), before); err != nil {
 				t.Fatal(err)
 			}
 			for file, content := range run("true") {
@@ -137,7 +137,7 @@ func TestDamageSparesEarlierIncrementsThatGrowWhileTheyAreRead(t *testing.T) {
 		t.Fatal(err)
 	}
 	growTo(3)
-	if damaged, err := Store(dir).Damage(map[string]FileState{path: state}); damaged != 1 || err != nil {
+	if damaged, err := Store(dir).Damage(t.Context(), map[string]FileState{path: state}); damaged != 1 || err != nil {
 		t.Errorf("got %d corrupted files, %v, want 1", damaged, err)
 	}
 	if got, err := os.ReadFile(path); err != nil || string(got) != strings.Repeat(increment, 3) {
@@ -171,10 +171,10 @@ func TestLostFindsOutWhetherThePreviousBackupRemains(t *testing.T) {
 				}
 			}
 			run(test.previous)
-			files, err := store.Files()
+			files, err := store.Files(t.Context())
 			run(test.newest)
-			_, damageErr := store.Damage(files)
-			lost, lostErr := store.Lost(nil, files)
+			_, damageErr := store.Damage(t.Context(), files)
+			lost, lostErr := store.Lost(t.Context(), nil, files)
 			if err := errors.Join(err, damageErr, lostErr); err != nil || lost != test.want {
 				t.Errorf("got %q, %v, want %q", lost, err, test.want)
 			}

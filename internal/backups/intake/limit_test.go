@@ -27,3 +27,15 @@ func TestEntryAboveTheLimitIsNotExtracted(t *testing.T) {
 		t.Errorf("got %v after %d bytes, want %v before any write", err, written, recovery.ErrTooLarge)
 	}
 }
+
+func TestHugeEntryIsNotSkimmed(t *testing.T) {
+	var archive bytes.Buffer
+	path := filepath.Join(t.TempDir(), "host.tar")
+	headerErr := tar.NewWriter(&archive).WriteHeader(&tar.Header{Name: "unrelated", Size: 1 << 40})
+	if err := errors.Join(headerErr, os.WriteFile(path, archive.Bytes(), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := Extract(t.Context(), Offer{Path: path, Dir: t.TempDir()}); !errors.Is(err, recovery.ErrTooLarge) {
+		t.Errorf("got %v, want %v", err, recovery.ErrTooLarge)
+	}
+}

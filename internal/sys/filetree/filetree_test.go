@@ -42,3 +42,16 @@ func TestForceRemoveAllRemovesReadOnlyDirectories(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestRemoveAllRemovesOnlyTheLink(t *testing.T) {
+	root, outside := newTree(t)
+	Grant(root)
+	link := filepath.Join(root, "link")
+	if err := errors.Join(RemoveAll(link), RemoveAll(link), RemoveAll(""), RemoveAll(root)); err != nil {
+		t.Error(err)
+	}
+	_, rootErr := os.Stat(root)
+	if _, err := os.Stat(outside); err != nil || rootErr == nil {
+		t.Errorf("got %v for the link's target and %v for the tree, want only the tree to be removed", err, rootErr)
+	}
+}
