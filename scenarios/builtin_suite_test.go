@@ -134,7 +134,7 @@ func knownBugsIn(entries []byte, s drill.Spec, result drill.Report) (links []str
 	parsed := must(spec.ParseScenario(request))
 	ran := hunt.Case{Steps: parsed.Steps, Zones: parsed.Zones, IsFromFile: true}
 	for _, setting := range spec.ScenarioSettings(request, drill.Goals{}) {
-		ran.Command = append(ran.Command, hunt.Flag{"--" + setting.Flag, setting.Value})
+		ran.Command.Flags = append(ran.Command.Flags, hunt.Flag{"--" + setting.Flag, setting.Value})
 	}
 	findings := hunt.New(must(hunt.ParseKnown(entries, func(string) bool { return true }))) // the command checks the flags
 	if must(findings.Add(hunt.Rehearsal{Number: 1, Case: ran, Report: result})) != hunt.Known {

@@ -12,6 +12,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/linked"
 	"github.com/etcd-drill/etcd-drill/internal/scenario"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
+	"github.com/etcd-drill/etcd-drill/internal/sys/problem"
 )
 
 // addRestoreEtcdFlag adds --etcd-flag to a command that restores backups.
@@ -39,7 +40,8 @@ func (b *localBuilds) checkFlags(ctx context.Context, s spec.Spec, isEmbedded bo
 		rejection := b.rejection(ctx, linked.Etcd().Program, setting)
 		isMalformed := strings.HasSuffix(rejection, ": parse error") // see errParse in package flag
 		if rejection != "" && isEmbedded || isMalformed {
-			reason := cmp.Or(scenario.ExplainEtcdFlag(setting), fmt.Errorf("etcd reports: %s", rejection))
+			rejected := problem.Next(fmt.Errorf("etcd reports: %s", rejection), "Correct the flag, or select a build that accepts it")
+			reason := cmp.Or(scenario.ExplainEtcdFlag(setting), rejected)
 			invalid = append(invalid, fmt.Errorf("invalid --etcd-flag %s: %w", setting, reason))
 		}
 	}

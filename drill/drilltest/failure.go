@@ -72,7 +72,10 @@ func (s *session) reasonFor(test ending) error {
 }
 
 // stepAside logs where a test that has failed for a reason of its own has ended the run. It adds only a defect, which may be the cause.
-func (s *session) stepAside(position string, result drill.Report) {
+func (s *session) stepAside(test ending, position string, result drill.Report) {
+	if strings.Contains(test.message, s.dir.reportLine()) { // one of our matchers has explained the failure
+		s.failure.CompareAndSwap(nil, new(errors.New(test.message)))
+	}
 	if s.failure.Load() == nil {
 		s.write("etcd-drill: the test ended the run " + shell.Escape(position))
 	}

@@ -114,7 +114,7 @@ func (c *Cluster) conclude(ctx context.Context, test ending) error {
 	case test.hasFailed || c.session.keepsDir.Load() && c.cluster.IsUnused(): // Abandon would write no report
 		position := c.cluster.Position()
 		c.setResult(c.cluster.Stop(ctx, c.withoutPassword(c.session.reasonFor(test))))
-		c.session.stepAside(position, *c.result)
+		c.session.stepAside(test, position, *c.result)
 		return nil
 	case !c.cluster.OwesVerification():
 		result, err := c.cluster.Abandon(ctx)

@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 )
 
@@ -21,6 +22,9 @@ var remedyStart = regexp.MustCompile(`[.;]\s+(?i:add|call|cancel|check|choose|co
 func TestRemediesAreMarked(t *testing.T) {
 	fset := token.NewFileSet()
 	for _, p := range list(t) {
+		if path := strings.TrimPrefix(p.ImportPath, module+"/"); strings.HasPrefix(path, "bench/") || strings.HasPrefix(path, "docs/") {
+			continue // these programs print their errors themselves
+		}
 		for _, name := range p.GoFiles {
 			file, err := parser.ParseFile(fset, filepath.Join(p.Dir, name), nil, parser.SkipObjectResolution)
 			if err != nil {

@@ -3,7 +3,7 @@ package spec
 import (
 	"go.etcd.io/etcd/api/v3/version"
 
-	"github.com/etcd-drill/etcd-drill/harness/release"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdversion"
 )
 
 // TestsEtcd reports whether etcd itself is under test in the requested run, rather than only the user's backup, code or application. Only
@@ -13,5 +13,5 @@ import (
 // crash point or a history. It is also the case if the user's module embeds a different etcd than this release was tested with.
 func TestsEtcd(s Spec) bool {
 	isChosen := s.Etcd != "" || s.RestoreEtcd != "" || s.EtcdFlags != "" || s.Profile != ""
-	return isChosen || s.Interrupt.IsOperation() || s.History != "" || version.Version != release.Default
+	return isChosen || s.Interrupt.IsOperation() || s.History != "" || version.Version != etcdversion.Tested
 }

@@ -13,6 +13,9 @@ import (
 	"golang.org/x/mod/semver"
 )
 
+// Tested is the release that etcd-drill embeds and is tested with. A user's module can raise the embedded one.
+const Tested = "3.7.5"
+
 // IsKnown reports whether a version can be compared.
 func IsKnown(version string) bool { return semver.IsValid("v" + version) }
 
