@@ -14,6 +14,10 @@ func TrimsLogInMemory(version string) bool { return IsAtLeast(version, "3.6") }
 // for an unknown version.
 func CanDelayCompaction(version string) bool { return !IsBefore(version, "3.5.16") }
 
+// ChecksReadsOnEveryMember reports whether all members reject a transaction that reads a compacted or future revision. In older releases,
+// only the member that serves the request does, and the others apply its writes (etcd-io/etcd#18667).
+func ChecksReadsOnEveryMember(version string) bool { return IsAtLeast(version, "3.7") }
+
 // RejectsShadowedVariables reports whether etcd exits if a setting is both a flag and a variable (verifyEnv in pkg/flags/flag.go).
 func RejectsShadowedVariables(version string) bool { return IsAtLeast(version, "3.4.0") }
 

@@ -11,9 +11,9 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
-// majorityDoubt checks that a majority of the voters have stopped and have intact WALs. The most up-to-date of their logs then has every
-// acknowledged write, and the cluster cannot have committed anything else. That must hold for each membership that may have been in effect
-// since the last entry that is known to be committed. It returns "" if it does.
+// majorityDoubt checks that at least half of the voters have stopped and have intact WALs. They overlap every quorum, so the most
+// up-to-date of their logs has every acknowledged write, and the cluster cannot have committed anything else. That must hold for each
+// membership that may have been in effect since the last entry that is known to be committed. It returns "" if it does.
 func (p plan) majorityDoubt(sources []*source) string {
 	for _, voters := range p.lastMemberships() {
 		stale := staleSources(sources, voters, p.reach())
@@ -30,7 +30,7 @@ func (p plan) majorityDoubt(sources []*source) string {
 				excluded = append(excluded, shell.Path(s.name)+" "+why)
 			}
 		}
-		if needed := quorum(voters); len(counted) < needed {
+		if needed := max(len(voters)-quorum(voters)+1, 1); len(counted) < needed {
 			doubt := fmt.Sprintf("that needs intact WALs from %d of the %s, all stopped, but the sources have %d",
 				needed, english.Plural(len(voters), "voting member", ""), len(counted))
 			if len(excluded) > 0 {
@@ -59,7 +59,7 @@ func (p plan) lastMemberships() [][]identity.MemberID {
 	return memberships
 }
 
-// whyNotCounted returns why the WAL does not count toward a majority of the voters, or "".
+// whyNotCounted returns why the WAL does not count toward half of the voters, or "".
 func (s *source) whyNotCounted(b *base, voters []identity.MemberID) string {
 	reachesBase := func(s *source) bool { return s.Last().Index >= b.position.Index && s.Last().Term > 1 }
 	switch {

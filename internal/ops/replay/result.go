@@ -144,6 +144,10 @@ func (r *replay) findDoubt(a attempt) string {
 		return fmt.Sprintf("etcd %s rejected %s that the cluster's etcd %s may have accepted. Add --etcd with the path of the cluster's own etcd",
 			r.Etcd.Version, english.Plural(int(n), "transaction", ""), a.otherVersion)
 	}
+	if n := a.unconfirmedDisputes(); n > 0 {
+		return fmt.Sprintf("%s may have read a compacted or future revision. Before etcd 3.7, only the member that served such a request "+
+			"rejected its writes. Add a member's database", english.Plural(n, "transaction", ""))
+	}
 	isConfirmed := slices.ContainsFunc(a.testimonies, func(t testimony) bool { return t.witness.continuityDoubt() == "" })
 	if isConfirmed || hasReached && a.revision == a.base.source.RestorePoint {
 		return ""

@@ -18,9 +18,10 @@ import (
 // testimony is the comparison of a replay with a witness, which is a database whose index the replay has passed.
 type testimony struct {
 	witness *base
-	// revision and rejections are the replay's at the witness's index.
+	// revision, rejections and disputed are the replay's at the witness's index.
 	revision   int64
 	rejections uint64
+	disputed   int
 	isCompared bool
 	// difference is empty if they agree.
 	difference string
