@@ -140,6 +140,9 @@ func (g *generated) injectFaults(ctx context.Context) {
 	}
 	g.writeKeys(ctx, 20)
 	g.saveIf(ctx, atTheEnd)
+	if g.Outvoting.Fate != "" {
+		g.outvote(ctx)
+	}
 	for _, i := range g.victims(misjoin) {
 		g.misjoin(ctx, g.hosts[i], i >= g.Voters)
 	}

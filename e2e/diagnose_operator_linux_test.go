@@ -270,13 +270,14 @@ func (op *onCall) searchHosts(ctx context.Context, now move, d diagnose.Diagnosi
 	return op.lastResort(ctx, now, d)
 }
 
-// chooseHistory keeps the data of the member with the highest revision.
+// chooseHistory keeps the data of the preferred member.
 func (op *onCall) chooseHistory(ctx context.Context, now move, d diagnose.Diagnosis) move {
 	GinkgoHelper()
 	best := slices.MaxFunc(d.Members, func(a, b diagnose.Member) int { return cmp.Compare(a.Revision, b.Revision) })
 	var choices []diagnose.Step
 	for _, step := range d.Steps {
 		if strings.HasPrefix(step.Text, "To keep the data of") {
+			Expect(step.Alternative).To(BeTrue(), "rule 2: the choice has been made for the user")
 			choices = append(choices, step)
 		}
 	}
@@ -286,6 +287,11 @@ func (op *onCall) chooseHistory(ctx context.Context, now move, d diagnose.Diagno
 	if other := choices[len(choices)-1].Text; best.Revision > many && strings.Contains(other, " "+best.Name+" instead") ||
 		best.Revision <= many && strings.Contains(other, "restore the cluster from it") {
 		step = choices[len(choices)-1]
+	}
+	if op.keeps != "" {
+		if step = alternative(d, "To keep the data of "+op.keeps+" instead"); step.Text == "" && now.host != op.keeps {
+			return move{op.keeps, plainDiagnose}
+		}
 	}
 	switch {
 	case step.Script == "":

@@ -21,7 +21,11 @@ var _ = Describe("diagnose in a generated outage", Label("cli", "etcd"), func() 
 	for _, seed := range seeds("1") {
 		It(fmt.Sprintf("breaks no rule and loses no recoverable write (seed %d)", seed), func(ctx SpecContext) {
 			random := rand.New(rand.NewPCG(seed, 0))
-			plan := drawOutage(random)
+			draw := drawOutage
+			if seed%4 == 0 {
+				draw = drawOutvoting
+			}
+			plan := draw(random)
 			By(fmt.Sprintf("%+v", plan))
 			g := plan.start(ctx, random)
 			g.injectFaults(ctx)
@@ -49,6 +53,7 @@ type outagePlan struct {
 	History    string
 	Backup     string
 	Faults     []plannedFault
+	Outvoting  outvoting // the zero value unless it replaces Faults
 }
 
 // The ways in which a cluster is formed.

@@ -24,6 +24,9 @@ func MayLoseMemberUpdates(clusterVersion string) bool { return isOf(clusterVersi
 // has left in the database (etcd-io/etcd#20967).
 func MayCrashOnLeftoverRemoval(version string) bool { return isOf(version, "3.6") }
 
+// CanRemoveLeftover reports whether `etcdctl member remove` cures such a member, because etcd has no v2 store that must list it too.
+func CanRemoveLeftover(version string) bool { return IsAtLeast(version, "3.7") }
+
 // RefusesAddWhileDown reports whether strict-reconfig-check makes etcd reject every new member while a member is down (etcd-io/etcd#21640,
 // mayAddMember in server/etcdserver/server.go).
 func RefusesAddWhileDown(version string) bool {

@@ -39,6 +39,9 @@ func (o Obstacle) MayPreventStart() bool { return o.Kind != Leftovers }
 const RestoreWithoutLeftovers = "Do not run `etcdctl member remove` for such an entry, because that can crash every member on etcd 3.6. " +
 	"To correct the list, stop the clients, save a snapshot, and restore it with --member for each real member"
 
+// RemoveLeftovers is the cure once every member runs etcd 3.7 or later.
+const RemoveLeftovers = "To correct the list, run `etcdctl member remove` with the ID of such an entry"
+
 const (
 	// The latest releases of 3.5 correct the database whenever a member starts (UpdateAttributes in etcd's membership package).
 	restartOnLatest = "Before you upgrade to 3.6, restart each member in turn on the latest etcd 3.5 release, which corrects the list"
@@ -62,6 +65,8 @@ func (f *Files) UpgradeObstacles(database recovery.Source) (obstacles []Obstacle
 	case usesV2Store:
 		problem += ". etcd 3.6 takes its members from that list (etcd-io/etcd#20967)"
 		obstacles = append(obstacles, Obstacle{Kind: Leftovers, Problem: problem, Cure: restartOnLatest})
+	case etcdversion.CanRemoveLeftover(release):
+		obstacles = append(obstacles, Obstacle{Kind: Leftovers, Problem: problem + " (etcd-io/etcd#20967)", Cure: RemoveLeftovers})
 	default:
 		obstacles = append(obstacles, Obstacle{Kind: Leftovers, Problem: problem + " (etcd-io/etcd#20967)", Cure: RestoreWithoutLeftovers})
 	}

@@ -99,7 +99,7 @@ func (c cluster) condition() Condition {
 		return Split
 	case c.hasDifferences() && len(c.members.in(Corrupt)) == 0:
 		return Inconsistent
-	case c.mayOverlookSurvivor(condition):
+	case c.mayOverlookSurvivor(condition), len(c.unconfirmed()) > 0:
 		return Unknown
 	case condition == NoDatabase && c.hasDatabase():
 		return QuorumLost

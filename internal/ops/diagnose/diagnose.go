@@ -84,6 +84,7 @@ type Member struct {
 	movedTo      string         // the peer URL in this host's settings at which it responds instead
 	needsLogin   bool           // it has denied an anonymous request
 	ownSize      int            // the number of members of its own cluster, if it is Separate
+	isWaiting    bool           // that cluster has never had quorum
 	response     probe.Response // from its client URL; the zero value if it has not identified itself there
 
 	duplicateOf identity.MemberID // the member that has the same peer URL, and for which the responses there count; or 0
@@ -111,7 +112,7 @@ const (
 	Stopped    State = "stopped"     // it has its data
 	NoData     State = "no-data"     // its data is missing, or is not this member's
 	Corrupt    State = "corrupt"     // its files are damaged, or its data differs from the majority's
-	Ahead      State = "ahead"       // it has data that the members with quorum lack
+	Ahead      State = "ahead"       // it may have data that the other members lack
 	Lost       State = "lost"        // the user has said that its data is gone
 	Removed    State = "removed"     // the member on this host is not in the member list
 	Unchecked  State = "unchecked"   // it was not contacted, because only files were specified

@@ -6,7 +6,6 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/internal/collect/probe"
-	"github.com/etcd-drill/etcd-drill/internal/etcdfile/memberfiles"
 )
 
 // ownerOfAddress returns the member for which the responses at an entry's peer URL count. That is the entry itself, unless several share
@@ -52,7 +51,7 @@ func (c cluster) duplicateNotes() []string {
 		return nil
 	}
 	return []string{"Several listed members have the same peer URL. A restore with etcdctl 3.4 leaves the old members in the database " +
-		"(etcd-io/etcd#20967). " + memberfiles.RestoreWithoutLeftovers + "."}
+		"(etcd-io/etcd#20967). " + c.leftoverCure() + "."}
 }
 
 func (v view) entriesAt(peerURLs []string) []probe.Listed {

@@ -52,7 +52,7 @@ func (c cluster) restartSteps() []Step {
 	step := c.start("start", c.describeStopped()+" Start it.")
 	if local.is(Hung) {
 		step = c.start("start", local.Name+" has locked its data, but does not respond. Unless its log shows that it is still starting, "+
-			"restart it; this loses nothing.", h.Commands.Stop)
+			"restart it.", h.Commands.Stop)
 	}
 	if h.Distribution != nil && h.Supervisor.Unit != "" {
 		step.Text += fmt.Sprintf(" The unit %s runs it (`systemctl restart %[1]s`).", h.Supervisor.Unit)

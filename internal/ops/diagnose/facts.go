@@ -21,6 +21,8 @@ type Facts struct {
 	Hashes map[identity.MemberID]uint32
 	// Revisions holds the readings of the voting members that have quorum, by member ID.
 	Revisions map[identity.MemberID]verify.Revisions
+	// Lineages holds the results for the running members that disagree with the cluster or have no quorum, by member ID.
+	Lineages map[identity.MemberID]Lineage
 	// LaterHistories holds a second reading of the counters of the members that have had slow syncs, by client URL.
 	LaterHistories map[string]metrics.History
 	// Host is nil if there is no member on this host.
@@ -144,6 +146,8 @@ type Data struct {
 	Repeat   []string
 	// Kept lists the directories with data that a replacement or a restore has set aside.
 	Kept []string
+
+	sample sample // empty unless the files have been verified
 }
 
 // Holdings describes what a stopped member's files contain.
@@ -162,4 +166,6 @@ type Holdings struct {
 	Forked bool
 	// SharedWith is a running member whose writes up to Revision were found in the database, or 0.
 	SharedWith identity.MemberID
+	// Lineage says whether the cluster has the keys in the files.
+	Lineage Lineage
 }

@@ -179,6 +179,7 @@ func (d Data) verify(ctx context.Context, layout datadir.Layout, worker offline.
 		return d, nil
 	}
 	d.Holds = holdingsOf(files, d.Holds.Revision)
+	d.sample = sampleFiles(files)
 	if list := replay.Members(files); len(list) > 0 {
 		d.List = nil
 		for _, m := range list {

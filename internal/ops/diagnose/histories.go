@@ -23,14 +23,21 @@ func (c cluster) choose(m Member) []Step {
 	}
 	steps := append(c.saveSnapshots(members{m}), Step{Text: fmt.Sprintf("%s is at %s, and may have writes that the cluster, which is at %s, "+
 		"lacks. Only one of the two histories can continue.", m.Name, describe(m.Revision), describe(c.view.revision))})
-	mayBeNewer := m.Revision >= c.view.revision || m.is(Ahead)
 	keepCluster := Step{
 		Text:        fmt.Sprintf("To keep the data of %s, and set that of %s aside:", series(others.names()), m.Name),
 		Script:      c.diagnoseHere(members{m}),
-		Alternative: m.unlisted || !c.view.quorum || mayBeNewer,
+		Alternative: true,
 	}
 	keepMember := Step{Text: fmt.Sprintf("To keep the data of %s instead, restore it with `etcd-drill restore --force`.", m.Name)}
-	if len(others) > 0 && c.canTakeOver(m) {
+	isStoppedHere := m.Local && !m.running
+	switch takesOver := len(others) > 0 && c.canTakeOver(m); {
+	case m.Local && (isStoppedHere || !takesOver) && c.hasOwnFiles() && c.members.hasQuorum():
+		keepMember = c.keepOwnFiles()
+	case !takesOver && !m.Local:
+		keepMember = c.goTo(members{m})[0]
+		keepMember.Text = fmt.Sprintf("To keep the data of %s instead, run this on its host:", m.Name)
+		keepMember.Script = c.diagnose(c.running(), c.login())
+	case takesOver:
 		keepMember.Text = fmt.Sprintf("To keep the data of %s instead, run this on the host of each other member:", m.Name)
 		keepMember.Script = c.diagnose([]string{m.ClientURL}, c.login(), lostFlag(others.names()))
 		if !others.local().Local {
@@ -38,9 +45,6 @@ func (c cluster) choose(m Member) []Step {
 		}
 	}
 	keepMember.Alternative = true
-	if isStoppedHere := m.Local && !m.running; isStoppedHere && c.hasOwnFiles() && c.members.hasQuorum() {
-		keepMember = c.keepOwnFiles()
-	}
 	if !m.Local && c.view.quorum {
 		keepCluster.On = m.Name
 		keepCluster.Text = fmt.Sprintf("To keep the data of %s, run this on the host of %s:", series(others.names()), m.Name)
@@ -125,13 +129,26 @@ func (c cluster) compareMembers() (string, []Step) {
 	const summary = "The members may have different data, and it is not clear whose is correct."
 	steps := c.saveSnapshots(c.members)
 	local := c.members.local()
-	if !local.is(Ahead) || local.running {
-		return summary, append(steps, Step{Text: "Compare the members' data with `etcd-drill inspect` and `etcd-drill open`. Then run " +
+	ahead := c.members.in(Ahead)
+	if len(ahead) == 0 {
+		steps = append(steps, Step{Text: "Compare the members' data with `etcd-drill inspect` and `etcd-drill open`. Then run " +
 			"`etcd-drill restore --force` with the correct data. " + copiesLeader})
+		if local.is(Serving) && c.hasOwnFiles() {
+			steps = append(steps, c.keepOwnFiles())
+		}
+		return summary, steps
+	}
+	const cause = "The other members may have restarted without their data."
+	if !local.is(Ahead) || c.Host.DataDir == "" {
+		steps = append(steps, Step{Text: subject(ahead, "has", "have") + " data that the cluster may lack. " + cause})
+		return summary, append(steps, c.goTo(ahead)...)
+	}
+	verb := "start"
+	if c.Host.Data.Locked {
+		verb = "restart"
 	}
 	return summary, append(steps,
-		Step{Text: fmt.Sprintf("Do not start %s, and keep %s. The other members may have restarted without their data.",
-			local.Name, shell.Path(c.Host.DataDir))},
+		Step{Text: fmt.Sprintf("Do not %s %s, and keep %s. %s", verb, local.Name, shell.Path(c.Host.DataDir), cause)},
 		Step{
 			Text:        fmt.Sprintf("To keep the data of the other members, and set that of %s aside:", local.Name),
 			Script:      c.diagnoseHere(members{local}),
@@ -143,6 +160,10 @@ func (c cluster) compareMembers() (string, []Step) {
 // keepOwnFiles returns the alternative that replaces a working cluster with the files on this host.
 func (c cluster) keepOwnFiles() Step {
 	step := c.restoreFromFiles("To keep the data of "+c.members.local().Name+" instead, restore the cluster from it:", "--force")
+	if len(c.Host.Commands.Stop) == 0 && c.Host.Data.Locked { // a running member's WAL would be incomplete
+		return Step{Text: "To keep the data of " + c.members.local().Name + " instead, stop etcd on this host, and run diagnose again.",
+			Alternative: true}
+	}
 	if omitted := c.omitted(); len(omitted) > 0 {
 		step.Text = fmt.Sprintf("%s. The script omits %s, unless you first set MEMBERS to NAME=PEER-URL for each member, separated by commas.",
 			strings.TrimSuffix(step.Text, ":"), series(omitted.names()))

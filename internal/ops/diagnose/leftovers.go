@@ -11,7 +11,7 @@ import (
 )
 
 // etcd 3.6 and later take the member list from the database, which can have leftover members; see package memberfiles. Such an entry looks
-// like a member that is down, but Raft does not count it, and its removal can crash every member.
+// like a member that is down, but Raft does not count it, and on 3.6 its removal can crash every member.
 
 // Membership is what the Raft state on this host says about the member list.
 type Membership struct {
@@ -78,13 +78,38 @@ func (c cluster) leftoverNotes() []string {
 		names = append(names, fmt.Sprintf("%s (%s)", m.Name, m.ID))
 	}
 	return []string{fmt.Sprintf("According to this host's Raft state, the cluster does not have %s. --force-new-cluster or an old restore "+
-		"can leave such a member in the database (etcd-io/etcd#20967). %s.", series(names), memberfiles.RestoreWithoutLeftovers)}
+		"can leave such a member in the database (etcd-io/etcd#20967). %s.", series(names), c.leftoverCure())}
+}
+
+// canRemoveLeftovers reports whether every member is known to run a release that survives the removal of a leftover. A member that is down
+// would apply the removal later, unless it is lost.
+func (c cluster) canRemoveLeftovers() bool {
+	return c.members.hasQuorum() && !c.members.listed().has(func(m Member) bool {
+		return m.duplicateOf == 0 && !m.isLost() && !etcdversion.CanRemoveLeftover(m.response.Status.Version)
+	})
+}
+
+func (c cluster) leftoverCure() string {
+	if c.canRemoveLeftovers() {
+		return memberfiles.RemoveLeftovers
+	}
+	return memberfiles.RestoreWithoutLeftovers
 }
 
 // describeLeftovers advises on a cluster whose real members are all healthy.
 func (c cluster) describeLeftovers() (string, []Step) {
 	summary := fmt.Sprintf("The cluster has quorum, but its member list has %s.", count(len(c.leftovers), "leftover member"))
-	return summary, append([]Step{{Text: "No member needs to be restarted or replaced."}}, c.restoreWithoutLeftovers()...)
+	steps := []Step{{Text: "No member needs to be restarted or replaced."}}
+	if !c.canRemoveLeftovers() {
+		return summary, append(steps, c.restoreWithoutLeftovers()...)
+	}
+	return summary, append(steps, c.removeLeftovers(), c.again())
+}
+
+// removeLeftovers returns the step that corrects the member list. It cannot cost quorum, because Raft does not count leftovers.
+func (c cluster) removeLeftovers() Step {
+	return c.request("remove-leftovers", commas(c.leftovers.names()), "Remove "+series(c.leftovers.names())+" from the member list.",
+		slices.Concat([]string{repeatFunction}, c.removeCommands(c.leftovers))...)
 }
 
 // restoreWithoutLeftovers returns the alternative that corrects the member list from a snapshot of the member on this host.
@@ -106,14 +131,25 @@ func (c cluster) restoreWithoutLeftovers() []Step {
 	return append(c.chooseMembers(), step)
 }
 
-// requireRealMembers completes rule 1. etcd refuses to add a member while a listed voter is not connected, so a replacement would stop
-// after its removal.
+// requireRealMembers completes rule 1. etcd counts leftovers as voters that are not connected. If it then refuses to add a member, a
+// replacement would stop after its removal (mayAddMember in server/etcdserver/server.go).
 func (c cluster) requireRealMembers(e effect) []Step {
 	isAddition := e.addsVoter || e.newcomer.Name != ""
 	if !isAddition || !c.view.running || len(c.leftovers.voters()) == 0 {
 		return nil
 	}
-	return []Step{{Text: fmt.Sprintf("etcd accepts no new member while its list has a leftover member. Stop the clients, save a snapshot, "+
+	serving := c.members.in(Serving).voters()
+	isStrict := serving.has(func(m Member) bool {
+		return !m.responds() || etcdversion.RefusesAddWhileDown(m.response.Status.Version)
+	})
+	listed := len(c.members.voters()) + len(c.leftovers.voters()) - len(e.removes.voters()) + 1
+	if !isStrict && len(serving.without(e.newcomer)) > listed/2 {
+		return nil
+	}
+	if c.canRemoveLeftovers() {
+		return []Step{c.removeLeftovers(), c.again()}
+	}
+	return []Step{{Text: fmt.Sprintf("This cluster accepts no new member while its list has a leftover member. Stop the clients, save a snapshot, "+
 		"and stop etcd on every host. Then restore the snapshot with `%s restore FILE --member %s`.",
 		c.Program, shell.Quote(c.memberList(c.restorable())))}}
 }

@@ -58,3 +58,34 @@ func TestUncheckedRemovalFollowsAWarning(t *testing.T) {
 		}
 	}
 }
+
+func TestLeftoverAdviceDependsOnTheVersion(t *testing.T) {
+	on := func(versions ...string) func(*Facts) {
+		return func(f *Facts) {
+			for i, version := range versions {
+				f.run(true, func(r *probe.Response) { r.List = append(three(), entry(4)); r.Status.Version = version }, i+1)
+			}
+			if len(versions) < 3 {
+				f.Lost = []string{"m3"}
+			}
+			f.Host.Data.Membership = Membership{Leftovers: []identity.MemberID{4}, IsCurrent: true}
+		}
+	}
+	fiveWithOneLost := func(version string) func(*Facts) {
+		return func(f *Facts) {
+			f.run(true, func(r *probe.Response) {
+				r.List = append(three(), entry(4), entry(5))
+				r.Status.Version = version
+			}, 1, 2, 3)
+			f.Lost = []string{"m5"}
+			f.Host.Data.Membership = Membership{Leftovers: []identity.MemberID{4}, IsCurrent: true}
+		}
+	}
+	expectDiagnoses(t, map[string]outage{
+		"3.7":                       {on("3.7.0", "3.7.0", "3.7.0"), Degraded, "repeat remove 4", "Do not run|etcd-drill restore"},
+		"during the upgrade to 3.7": {on("3.7.0", "3.7.0", "3.6.18"), Degraded, "Do not run|etcd-drill restore", "remove 4"},
+		"3.7 with a lost member":    {on("3.7.0", "3.7.0"), MemberLost, "host of m3", "etcd-drill restore|accepts no new member"},
+		"an addition on 3.6.10":     {fiveWithOneLost("3.6.10"), MemberLost, "accepts no new member", "member add"},
+		"an addition on 3.6.11":     {fiveWithOneLost("3.6.11"), MemberLost, "member add", "accepts no new member"},
+	})
+}

@@ -249,7 +249,7 @@ func (c cluster) hasOwnFiles() bool {
 	case !local.Local || !c.Host.hasSeenFiles() || c.Host.hasStartedEmpty():
 		return false
 	case c.Host.Data.Locked:
-		return !local.is(Separate, NoData, NotStarted)
+		return !local.is(Separate, NoData, NotStarted) || local.is(Separate) && c.members.hasQuorum()
 	case c.members.hasQuorum(): // the files matter only if the user prefers them to the cluster
 		return c.Host.Data.Holds.Writes
 	case c.hasSeparateFiles(), c.view.partial && c.Host.isUnused():

@@ -29,6 +29,9 @@ func (c cluster) replace() (string, []Step) {
 		}
 	}
 	summary := fmt.Sprintf("%s, but the cluster has quorum and needs no restore.", series(reasons))
+	if undecided := lost.where(func(m Member) bool { return c.mayHaveOwnWrites(m) && !c.isDeclaredLost(m) }); len(undecided) > 0 {
+		summary = fmt.Sprintf("%s. The cluster has quorum, but may lack writes of %s.", series(reasons), series(undecided.names()))
+	}
 	var steps []Step
 	if lost.in(Corrupt).has(Member.responds) {
 		steps = []Step{{Text: copiesLeader + " If the majority includes such a member, compare the data with `etcd-drill open` first."}}

@@ -14,8 +14,8 @@ import (
 // This file holds the safety rules. The advice for a condition only proposes steps, and declares what each of them would do.
 //
 //  1. No membership change costs a working cluster its quorum.
-//  2. A member's data is set aside only if a working cluster has its history, or the user has chosen against it. restore needs no rule,
-//     because it asks for confirmation and can be undone.
+//  2. A member's data is set aside only if a working cluster has its history (see lineage.go), or the user has chosen against it. That
+//     choice is never made for the user. restore needs no rule, because it asks for confirmation and can be undone.
 //  3. A cluster is restored only when every voter and learner is accounted for, and from all files on hand.
 //  4. A cluster is healthy only if it is the one that this host's data and settings describe.
 //  5. A script checks these rules again before its first change.
@@ -192,8 +192,11 @@ func (c cluster) unaccounted() members {
 	return c.members.remote().where(func(m Member) bool { return (!m.isLost() || m.respondsElsewhere()) && !c.hasArchiveOf(m) })
 }
 
-// requireData is rule 6.
+// requireData is rule 6. It also completes rule 2, because a leader can overwrite the data of a member that starts.
 func (c cluster) requireData(e effect) []Step {
+	if local := c.members.local(); e.starts && (local.is(Ahead) || c.unconfirmed().local().Local) {
+		return []Step{{Text: fmt.Sprintf("Do not start %s yet, because the cluster may lack some of its keys.", local.Name)}, c.again()}
+	}
 	if !e.starts || c.mayStart() {
 		return nil
 	}
