@@ -6,6 +6,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync/atomic"
 
 	. "github.com/onsi/ginkgo/v2"
@@ -100,6 +101,9 @@ var _ = Describe("another program reaches the cluster", Label("cli", "etcd"), fu
 				name := fmt.Sprintf("%s, %s%s", feature, runtime, suffix)
 				if feature == "rehearse --runbook" && runtime == host.Docker || feature == "open" && args == nil {
 					continue // these combinations do not exist
+				}
+				if args == nil && strings.HasPrefix(feature, "check") {
+					args = []string{"--tls=false"}
 				}
 				var labels Labels
 				if !inCI[name] {

@@ -242,15 +242,11 @@ var _ = Describe("check --runbook with a smaller cluster than the backup's", Lab
 })
 
 var _ = Describe("check --restored with a smaller cluster than the backup's", Label("cli", "etcd", "process"), func() {
-	It("warns, and fails only with --members", func(ctx SpecContext) {
+	It("fails, unless --members has that size", func(ctx SpecContext) {
 		f := newExternalCluster(ctx)
 		f.sh(ctx, "on a snapshot save snapshot.db; stop a b c; members=a token=new; restore snapshot.db a; start a; put a /later")
 		args := []string{filepath.Join(f.dir, "snapshot.db"), "--restored", f.url("a")}
-		p := processUser().run("check", args...)
-		p.expectExit(ctx, 0)
-		Expect(string(p.Out.Contents())).To(ContainSubstring("on 1 of 3 members"))
-		Expect(p.report().Verdict.Hazards).NotTo(BeEmpty())
-		processUser().run("check", append(args, "--members", "3")...).expectTooFew(ctx, 1)
+		processUser().run("check", args...).expectTooFew(ctx, 1)
 		processUser().run("check", append(args, "--members", "1")...).expectExit(ctx, 0)
 	})
 })

@@ -107,7 +107,8 @@ touch restored`)
 	It("reports the restore point that etcdutl sees, and stops a background process", func(ctx SpecContext) {
 		u := newUser()
 		status := tempPath("status.json")
-		save := script(u, "save.sh", example("save.sh")+"\nsleep 3600 &")
+		save := script(u, "save.sh", example("save.sh")+"\netcdctl --endpoints $DRILL_ENDPOINTS "+certificateFlags+
+			" --command-timeout 1m endpoint status\nsleep 3600 &")
 		restore := script(u, "restore.sh", example("restore-member.sh")+`
 etcdutl snapshot status "$DRILL_DATA_DIR.db" -w json >`+status)
 		run := u.runSteps("backup: a; writes: 50; kill: all; restore: {name: a, bump: 1000000}",

@@ -33,20 +33,43 @@ var _ = Describe("the restored copy of a user's backup", Label("cli", "etcd"), f
 		Expect(p.report().Backup.Warnings).NotTo(warnsAboutTLS)
 	})
 
-	It("stays on plain HTTP for a script, with a warning", func(ctx SpecContext) {
+	const withoutCertificate = "env -u ETCDCTL_CERT -u ETCDCTL_KEY etcdctl --dial-timeout 1s --command-timeout 1s get a"
+
+	It("uses plain HTTP with --tls=false, and warns", func(ctx SpecContext) {
 		u := processUser()
-		script := u.put("verify.sh", []byte("#!/bin/sh\ncase $ETCDCTL_ENDPOINTS in http://*) ;; *) exit 1 ;; esac\n"))
-		Expect(os.Chmod(script, 0o700)).To(Succeed())
-		p, _ := check(ctx, u, "--verify", script)
+		p, _ := check(ctx, u, "--tls=false", "--verify", u.putScript("verify.sh", "case $ETCDCTL_ENDPOINTS in http://*) ;; *) exit 1 ;; esac"))
 		Expect(string(p.Err.Contents())).To(ContainSubstring("--tls"))
 		Expect(p.report().Backup.Warnings).To(warnsAboutTLS)
 	})
 
-	It("refuses a script's client without a certificate when --tls is given", func(ctx SpecContext) {
+	It("accepts a script's certificate as variables or as flags, and refuses a client without one", func(ctx SpecContext) {
 		u := processUser()
-		script := u.put("verify.sh", []byte("#!/bin/sh -e\netcdctl get a\nunset ETCDCTL_CERT ETCDCTL_KEY\n! etcdctl get a\n"))
-		Expect(os.Chmod(script, 0o700)).To(Succeed())
-		p, _ := check(ctx, u, "--verify", script, "--tls")
+		p, _ := check(ctx, u, "--verify", u.putScript("verify.sh", "etcdctl --command-timeout 1m get a\n"+
+			`etcdctl --endpoints "$ETCDCTL_ENDPOINTS" `+certificateFlags+" --command-timeout 1m get a\n! "+withoutCertificate))
 		Expect(p.report().Backup.Warnings).NotTo(warnsAboutTLS)
 	})
+
+	DescribeTable("gives a failed script no verdict only if it lacked the certificates", func(ctx SpecContext, flag, script string, code int) {
+		u := processUser()
+		p := u.run("check", absolute(kubernetesBackup), "--members", "1", flag, u.putScript("script.sh", script))
+		p.expectExit(ctx, code)
+		if code == 2 {
+			Expect(string(p.Out.Contents())).To(MatchRegexp(`(?s)Next: .*--tls=false`))
+		}
+	},
+		Entry("a check over plain HTTP", "--verify", `curl -sf --noproxy '*' "http://${ETCDCTL_ENDPOINTS#*//}/version"`, 2),
+		Entry("a check that fails for a different reason", "--verify", "etcdctl --command-timeout 1m get a; exit 1", 1),
+		Entry("a runbook that starts etcd without certificates", "--runbook", strings.Replace(restoreOneMember, "$DRILL_m1_FLAGS",
+			"--name m1 --listen-client-urls $DRILL_m1_CLIENT_URL --advertise-client-urls $DRILL_m1_CLIENT_URL "+
+				"--listen-peer-urls $DRILL_m1_PEER_URL", 1), 2),
+	)
+
+	It("lets a runbook pass the certificates to etcdctl, in a directory with a space", func(ctx SpecContext) {
+		u := processUser()
+		runbook := u.putScript("runbook.sh", restoreOneMember+"etcdctl "+certificateFlags+" --dial-timeout 1m --command-timeout 1m get a")
+		u.call("check", absolute(kubernetesBackup), "--members", "1", "--runbook", runbook, "--out", "my run").expectExit(ctx, 0)
+	})
 })
+
+// certificateFlags repeat the settings that a script also gets in etcdctl's variables.
+const certificateFlags = `--cacert "$DRILL_CACERT" --cert "$DRILL_CERT" --key "$DRILL_KEY"`

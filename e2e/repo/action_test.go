@@ -2,6 +2,7 @@ package repo_test
 
 import (
 	"encoding/json"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -115,5 +116,30 @@ func TestActionPassesLabelsAfterThoseOfTheJob(t *testing.T) {
 	}
 	if out, err := cmd.CombinedOutput(); err != nil || string(out) != "team=a\n"+labels+"\n" {
 		t.Errorf("got %q, %v; want the job's label and then the input's", out, err)
+	}
+}
+
+func TestActionOffersOnlyTheReportsOfABackup(t *testing.T) {
+	temp := t.TempDir()
+	program := filepath.Join(temp, "etcd-drill")
+	const writeRun = "#!/bin/sh\ncd \"$4\" && mkdir source && touch source/keys evidence.json report.html report.json && exit 1\n"
+	if err := os.WriteFile(program, []byte(writeRun), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	outputs := filepath.Join(temp, "outputs")
+	cmd := exec.CommandContext(t.Context(), "bash", ".github/action/run.sh")
+	cmd.Env = []string{
+		"PATH=" + os.Getenv("PATH"), "RUNNER_TEMP=" + temp, "ETCD_DRILL_PROGRAM=" + program, "INPUT_BACKUP=b.db", "GITHUB_OUTPUT=" + outputs,
+	}
+	if out, err := cmd.CombinedOutput(); cmd.ProcessState.ExitCode() != 1 {
+		t.Fatalf("got %q, %v; want the program's exit code", out, err)
+	}
+	text, err := os.ReadFile(outputs)
+	if err != nil {
+		t.Fatal(err)
+	}
+	got, err := fs.Glob(os.DirFS(strings.TrimSpace(strings.TrimPrefix(string(text), "folder="))), "*")
+	if err != nil || strings.Join(got, " ") != "report.html report.json" {
+		t.Errorf("the folder has %q (%v), want only the reports", got, err)
 	}
 }

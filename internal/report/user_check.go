@@ -7,6 +7,7 @@ type OwnCheck struct {
 	Passed    bool   `json:"passed"`
 	Failure   string `json:"failure,omitempty"`   // why the check failed
 	Undecided string `json:"undecided,omitempty"` // why the check was inconclusive
+	Next      string `json:"next,omitempty"`      // the remedy for Undecided, if one is known
 	// Output holds the last lines of the script's output. They may contain secrets from the cluster.
 	Output []string `json:"output,omitempty"`
 }
@@ -39,6 +40,9 @@ func (c *OwnCheck) answer() answer {
 	case NoVerdict:
 		a.Short = "UNKNOWN"
 		a.Text = c.Undecided
+		if c.Next != "" {
+			a.next = []string{c.Next}
+		}
 	}
 	return a
 }

@@ -24,21 +24,22 @@ const (
 
 // The kinds of findings about the backup and the recovery.
 const (
-	StaleID     Kind = "stale-id"       // the restored cluster reuses an ID of the old cluster
-	WrongID     Kind = "wrong-id"       // a cluster or member ID is not the expected one
-	Unfenced    Kind = "unfenced"       // the recovered cluster did not shut out an old member
-	Rewound     Kind = "rewound"        // the restored cluster starts at a revision that clients have already seen
-	Uncompacted Kind = "uncompacted"    // a member serves revisions that must be compacted
-	BadSource   Kind = "bad-source"     // the backup is corrupt, so nothing was restored
-	Deaf        Kind = "deaf"           // a revision bump did not cancel a watch, so the client misses changes
-	Dead        Kind = "dead"           // the recovered cluster does not acknowledge or replicate a write
-	BadRunbook  Kind = "runbook"        // the user's runbook failed or omitted a member
-	Split       Kind = "split"          // members that should form one cluster form several
-	BadBackup   Kind = "backup-command" // the user's backup command, or one of the build's backup tools, failed
-	BadTool     Kind = "broken-tool"    // one of the build's backup tools does not keep a promise
-	Twice       Kind = "twice"          // a restore applied writes more than once
-	Foreign     Kind = "foreign"        // the user's backup is from a different cluster
-	NotRestored Kind = "not-restored"   // after an external restore, a member starts below R
+	StaleID     Kind = "stale-id"         // the restored cluster reuses an ID of the old cluster
+	WrongID     Kind = "wrong-id"         // a cluster or member ID is not the expected one
+	Unfenced    Kind = "unfenced"         // the recovered cluster did not shut out an old member
+	Rewound     Kind = "rewound"          // the restored cluster starts at a revision that clients have already seen
+	Uncompacted Kind = "uncompacted"      // a member serves revisions that must be compacted
+	BadSource   Kind = "bad-source"       // the backup is corrupt
+	Obstacle    Kind = "upgrade-obstacle" // the backup or the member's settings would break the requested upgrade
+	Deaf        Kind = "deaf"             // a revision bump did not cancel a watch, so the client misses changes
+	Dead        Kind = "dead"             // the recovered cluster does not acknowledge or replicate a write
+	BadRunbook  Kind = "runbook"          // the user's runbook failed or omitted a member
+	Split       Kind = "split"            // members that should form one cluster form several
+	BadBackup   Kind = "backup-command"   // the user's backup command, or one of the build's backup tools, failed
+	BadTool     Kind = "broken-tool"      // one of the build's backup tools does not keep a promise
+	Twice       Kind = "twice"            // a restore applied writes more than once
+	Foreign     Kind = "foreign"          // the user's backup is from a different cluster
+	NotRestored Kind = "not-restored"     // after an external restore, a member starts below R
 )
 
 // The kinds of findings about an external recovery as a whole.
@@ -144,6 +145,7 @@ func rankedKinds() []kindInfo {
 func unrankedKinds() []kindInfo {
 	return []kindInfo{
 		{Outdated, "outdated snapshot"},
+		{Obstacle, "upgrade would fail"},
 		{BadTool, "broken backup tool"},
 		{WrongHash, "wrong checksum"},
 		{TooFewMembers, "too few members"},

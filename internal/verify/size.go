@@ -9,7 +9,7 @@ import (
 // cluster before the outage, never from the recovered cluster itself.
 type ExpectedSize struct {
 	Voters int `json:"voters"`
-	// Required is set if a smaller cluster fails the run. Otherwise it only causes a warning.
+	// Required is set if a smaller cluster fails the run. Only evidence before format 11 lacks it, and then has a warning.
 	Required bool `json:"required,omitempty"`
 	// Waited describes how long the members had to join, as in "2m (--complete-within)". It is empty if the run did not wait.
 	Waited string `json:"waited,omitempty"`

@@ -4,9 +4,9 @@ set -eu
 
 start() { # NAME FLAG...
   name=$1; shift
-  eval "data=\$DRILL_${name}_DATA_DIR peer=\$DRILL_${name}_PEER_URL client=\$DRILL_${name}_CLIENT_URL"
+  eval "data=\$DRILL_${name}_DATA_DIR peer=\$DRILL_${name}_PEER_URL client=\$DRILL_${name}_CLIENT_URL tls=\${DRILL_${name}_TLS_FLAGS:-}"
   nohup etcd --name "$name" --data-dir "$data" --listen-peer-urls "$peer" --initial-advertise-peer-urls "$peer" \
-    --listen-client-urls "$client" --advertise-client-urls "$client" "$@" >>"$data.log" 2>&1 &
+    --listen-client-urls "$client" --advertise-client-urls "$client" $tls "$@" >>"$data.log" 2>&1 &
   started=$!
 }
 

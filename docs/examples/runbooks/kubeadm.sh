@@ -23,7 +23,7 @@ done
 
 echo "::step::start the static pods"
 for m in $DRILL_MEMBERS; do
-  eval "data=\$DRILL_${m}_DATA_DIR peer=\$DRILL_${m}_PEER_URL client=\$DRILL_${m}_CLIENT_URL"
+  eval "data=\$DRILL_${m}_DATA_DIR peer=\$DRILL_${m}_PEER_URL client=\$DRILL_${m}_CLIENT_URL tls=\${DRILL_${m}_TLS_FLAGS:-}"
   nohup etcd --name "$m" --data-dir "$data" --listen-peer-urls "$peer" \
-    --listen-client-urls "$client" --advertise-client-urls "$client" >"$data.log" 2>&1 &
+    --listen-client-urls "$client" --advertise-client-urls "$client" $tls >"$data.log" 2>&1 &
 done

@@ -84,6 +84,9 @@ func publishedNetwork(engineHost string, remote bool) siteNetwork {
 	return n
 }
 
+// PublishesToNetwork implements capability.Publisher.
+func (s *site) PublishesToNetwork() bool { return s.network.bindIP.IsUnspecified() }
+
 // Assumed implements capability.Assumer.
 func (s *site) Assumed() []string {
 	if !s.network.published {
@@ -91,7 +94,7 @@ func (s *site) Assumed() []string {
 	}
 	assumed := []string{"members make no outbound connections " +
 		"(not enforced, because this machine cannot reach containers on a Docker --internal network)"}
-	if s.network.bindIP.IsUnspecified() {
+	if s.PublishesToNetwork() {
 		assumed = append(assumed, "no other client connects to the members (their ports are published on all addresses of the engine's host)")
 	}
 	return assumed

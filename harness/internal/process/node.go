@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"sync"
 	"syscall"
 	"time"
@@ -73,8 +74,10 @@ func (n *node) start(ctx context.Context) (err error) {
 			host.disconnect()
 		}
 	}()
-	if err := requireFree(ctx, harness.ListenURLs(args)); err != nil {
-		return err
+	if listens := !slices.Contains(args, "--version"); listens {
+		if err := requireFree(ctx, harness.ListenURLs(args)); err != nil {
+			return err
+		}
 	}
 	if err := n.disk.writeFiles(n.spec.Files); err != nil {
 		return err

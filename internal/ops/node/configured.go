@@ -17,9 +17,11 @@ import (
 type Configured struct {
 	// Flags lists the flags on etcd's command line, each as NAME=VALUE. etcd parses them even if it has a configuration file.
 	Flags []string
-	// Others describes the variables, or the keys of the configuration file, by the names of their flags. It has no values, which may be
-	// secrets. etcd ignores a variable or key that it does not have.
+	// Others describes the variables, or the keys of the configuration file, by the names of their flags. etcd ignores a variable or key
+	// that it does not have.
 	Others map[string]string
+	// Values holds the values of the flags and variables by the names of their flags, unless they are unknown or may be secrets.
+	Values map[string]string
 	// Unseen describes the settings that could not be read, each as a noun phrase.
 	Unseen []string
 }
@@ -58,6 +60,32 @@ func configuredVariables(args []word, variables map[string]word) map[string]stri
 	return others
 }
 
+// secretSetting matches the flags whose values may have credentials, which must not move from a variable to a command line.
+var secretSetting = regexp.MustCompile(`token|password|discovery`)
+
+// configuredValues returns Configured.Values. others is the result of configuredVariables.
+func configuredValues(flags, variables map[string]word, others map[string]string) map[string]string {
+	values := map[string]string{}
+	for flag := range others {
+		values[flag] = variables[variableOf(flag)].text
+	}
+	for flag, value := range flags {
+		values[flag] = value.text
+	}
+	maps.DeleteFunc(values, func(flag, value string) bool {
+		return secretSetting.MatchString(flag) || strings.ContainsAny(value, unknownValue+"$") // only the supervisor can expand it
+	})
+	return values
+}
+
+// flagOfKey returns the flag that has the same effect as a top-level key of the configuration file (server/embed/config.go, Config).
+func flagOfKey(key string) string {
+	if key == "experimental-snapshot-catch-up-entries" {
+		return "experimental-snapshot-catchup-entries"
+	}
+	return key
+}
+
 // configuredInFile returns the settings in etcd's configuration file. The keys of its sections are not named after flags.
 func configuredInFile(path string) Configured {
 	var file map[string]any
@@ -72,7 +100,7 @@ func configuredInFile(path string) Configured {
 		case isSection:
 			sections = append(sections, key)
 		default:
-			c.Others[key] = key + " in " + shell.Path(path)
+			c.Others[flagOfKey(key)] = key + " in " + shell.Path(path)
 		}
 	}
 	if len(sections) > 0 {

@@ -64,6 +64,7 @@ func newStartup(args []word, variables map[string]word, hostPath func(string) (s
 	}
 	flags := parseFlags(args)
 	s.configured.Others = configuredVariables(args, variables)
+	s.configured.Values = configuredValues(flags, variables, s.configured.Others)
 	s.discovery = findDiscovery(flags, variables)
 	s.initialCluster = cmp.Or(flags[flagInitialCluster].text, variables[variableOf(flagInitialCluster)].text)
 	for _, flag := range slices.Sorted(maps.Keys(flags)) {
@@ -91,6 +92,7 @@ func newStartup(args []word, variables map[string]word, hostPath func(string) (s
 		return nil, err
 	}
 	fromFile.configured.Flags = s.configured.Flags
+	fromFile.configured.Values = configuredValues(flags, nil, nil)
 	return fromFile, nil
 }
 

@@ -23,6 +23,12 @@ type Assumer interface {
 	Assumed() []string
 }
 
+// Publisher is an optional interface for a Site that may have to publish its members' ports.
+type Publisher interface {
+	// PublishesToNetwork reports whether other machines can connect to the members.
+	PublishesToNetwork() bool
+}
+
 // Locator is an optional interface for a Site whose members run on separate machines and disks.
 type Locator interface {
 	// Locate describes where each started member last ran, for the report: "m1: node n2, storage class standard".

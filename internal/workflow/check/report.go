@@ -120,12 +120,8 @@ func (c *backupCheck) extraSteps() []report.ExtraStep {
 
 // exposureWarnings returns a warning if the user's backup was restored into a test cluster without TLS.
 func (c *backupCheck) exposureWarnings() []string {
-	if c.Drill.Site() == nil || c.Drill.Security() != nil {
+	if c.Drill.Site() == nil || c.Drill.Security() != nil || spec.IsGenerated(c.Drill.Spec().UserBackup) {
 		return nil
 	}
-	const exposure = "The test cluster used plain HTTP, so other local users could read the restored data."
-	if spec.SavedFrom(c.Drill.Spec().UserBackup) != nil { // the backup command has no --tls
-		return []string{exposure + " It uses TLS unless you specify --verify."}
-	}
-	return []string{exposure + " Use --tls (Spec.TLS in Go) to require client certificates."}
+	return []string{"The test cluster used plain HTTP, so other local users could read the restored data. Remove --tls=false to prevent this."}
 }

@@ -1,6 +1,7 @@
 package check
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -18,7 +19,7 @@ func TestCheckOnANewerVersionSaysWhatItTested(t *testing.T) {
 		{written: "3.5.0", tested: "3.5.37", isChosen: true},
 		{written: "3.5.0", tested: "3.7.5"},
 	} {
-		got := strings.Join(upgradeWarnings(recovery.Source{ClusterVersion: c.written}, nil, c.tested, c.isChosen), "\n")
+		got := strings.Join(checkData(recovery.Source{ClusterVersion: c.written}, nil, c.tested, c.isChosen).warnings, "\n")
 		if (got != "") != c.warns || strings.Contains(got, "v2") != c.namesV2 {
 			t.Errorf("%+v: got %q", c, got)
 		}
@@ -26,23 +27,20 @@ func TestCheckOnANewerVersionSaysWhatItTested(t *testing.T) {
 }
 
 func TestCheckNamesUnsupportedUpgrades(t *testing.T) {
-	for _, c := range []struct{ written, running, tested, want string }{
-		{"3.5.0", "", "3.7.5", "skips a minor version"},
-		{"3.5.0", "", "3.6.18", "only if every member runs 3.5.32 or later"},
-		{"3.5.0", "3.5.37 3.5.21", "3.6.18", "from 3.5.21 to 3.6"},
-		{"3.6.0", "3.6.10", "3.7.5", "3.6.11 or later"},
-		{"3.6.0", "3.6.11", "3.7.5", ""},
+	for _, c := range []struct {
+		written, running, tested, want string
+		fails                          bool
+	}{
+		{"3.5.0", "", "3.7.5", "skips a minor version", true},
+		{"3.5.0", "", "3.6.18", "only if every member runs 3.5.32 or later", false},
+		{"3.5.0", "3.5.37 3.5.21", "3.6.18", "from 3.5.21 to 3.6", true},
+		{"3.6.0", "3.6.10", "3.7.5", "3.6.11 or later", true},
+		{"3.6.0", "3.6.11", "3.7.5", "", false},
 	} {
-		got := strings.Join(upgradeWarnings(recovery.Source{ClusterVersion: c.written}, strings.Fields(c.running), c.tested, true), "\n")
-		if !strings.Contains(got, c.want) || strings.Contains(got, "support") != (c.want != "") {
+		result := checkData(recovery.Source{ClusterVersion: c.written}, strings.Fields(c.running), c.tested, true)
+		got := fmt.Sprint(result)
+		if !strings.Contains(got, c.want) || strings.Contains(got, "support") != (c.want != "") || len(result.findings) > 0 != c.fails {
 			t.Errorf("%+v: got %q", c, got)
 		}
-	}
-}
-
-func TestSettingsShareTheirFile(t *testing.T) {
-	others := map[string]string{"a": "ETCD_A in /x", "b": "ETCD_B in /x", "c": "ETCD_C in /y"}
-	if got, want := describeOthers([]string{"a", "b", "c"}, others), "ETCD_A, ETCD_B in /x or ETCD_C in /y"; got != want {
-		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -161,10 +161,15 @@ func (d *Drill) flagRejection(ctx context.Context, name, etcd string, settings .
 		return "", err
 	}
 	startErr := node.Start(ctx) // a runtime may notice that the process has already exited
-	if _, err := node.Wait(ctx); err != nil {
+	exit, err := node.Wait(ctx)
+	if err != nil {
 		return "", errors.Join(startErr, err)
 	}
-	return flagErrorOf(ctx, node.Logs), nil
+	rejection := flagErrorOf(ctx, node.Logs)
+	if rejection == "" && exit.Code != 0 {
+		return "", fmt.Errorf("etcd --version exited with code %d", exit.Code)
+	}
+	return rejection, nil
 }
 
 // ToolTimeout limits one command of etcdutl on a member's data directory.

@@ -3,10 +3,13 @@ package phase
 import (
 	"fmt"
 	"os"
+	"slices"
 
+	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
+	"github.com/etcd-drill/etcd-drill/internal/sys/problem"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
@@ -17,6 +20,21 @@ func (d *Drill) Plan(source recovery.Source, down *Down, token identity.Token) (
 		return recovery.Plan{}, err
 	}
 	return d.SavePlan(recovery.NewPlan(source, down.Layout(), token, append(opts, recovery.WithBump(d.spec.BumpRevision))...))
+}
+
+// RefuseForeignBackup returns a usage error if the drill has no TLS, and the backup is not from one of its clusters. Such a backup may
+// have secrets.
+func (d *Drill) RefuseForeignBackup(source recovery.Source) error {
+	if d.security != nil || len(source.Members) == 0 {
+		return nil
+	}
+	for _, cluster := range d.clusters {
+		if slices.ContainsFunc(cluster.Members(), func(m *harness.Member) bool { return slices.Contains(source.MemberIDs(), m.ID()) }) {
+			return nil
+		}
+	}
+	return problem.Next(fmt.Errorf("%w: %s is not from this drill, and other users of this machine could read it from members without TLS",
+		spec.ErrUsage, source.Path), "Set Spec.TLS")
 }
 
 // RestoreOptions returns the options of every plan that restores a backup.

@@ -13,6 +13,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/act/userscript"
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/sys/problem"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
@@ -54,6 +55,18 @@ func (s *State) RunUserCheck(ctx context.Context) {
 		return
 	}
 	s.userCheck = s.Drill.callUserCheck(Collecting(ctx, "own check"), s.Recovery.Restored.Cluster)
+}
+
+// ExcuseUserCheck takes the verdict from a failed check of the user's, if excuse returns a reason for the failure and the output.
+func (s *State) ExcuseUserCheck(excuse func(failure string, output []string) error) {
+	check := s.userCheck
+	if check == nil || check.Failure == "" {
+		return
+	}
+	if reason := excuse(check.Failure, check.Output); reason != nil {
+		parts := problem.Of(reason).Or(reason.Error())
+		s.userCheck = &report.OwnCheck{Undecided: parts.Problem, Next: strings.Join(parts.Remedies(), " "), Output: check.Output}
+	}
 }
 
 // callUserCheck calls Options.Verify with its timeout, and converts the error that it returns to a result for the report.

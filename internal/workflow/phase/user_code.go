@@ -3,9 +3,12 @@ package phase
 import (
 	"cmp"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
+	"unicode"
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/act/ownrecovery"
@@ -20,8 +23,23 @@ func (d *Drill) Credentials() userscript.Credentials {
 	return userscript.Credentials{
 		Security: d.security,
 		Root:     d.root,
-		Dir:      filepath.Join(d.run.WorkDir(), "certificates"),
+		Dir:      cmp.Or(d.certificateDir, filepath.Join(d.run.WorkDir(), "certificates")),
 	}
+}
+
+// openSecurity creates the run's certificate authority. Scripts split etcd's flags at whitespace, so their certificates get a temporary
+// directory if the run's path has any.
+func (d *Drill) openSecurity() (err error) {
+	if d.security, err = harness.NewSecurity(d.run.ID()); err != nil || d.spec.Runbook == "" {
+		return err
+	}
+	if !strings.ContainsFunc(d.run.WorkDir(), unicode.IsSpace) {
+		return nil
+	}
+	if d.certificateDir, err = os.MkdirTemp("", "etcd-drill-certificates-"); err == nil {
+		d.OnClose(func() { _ = filetree.RemoveAll(d.certificateDir) })
+	}
+	return err
 }
 
 // ClientVariables returns the environment variables with a client's credentials. It writes the TLS files once, because a client may be

@@ -65,8 +65,11 @@ func describeWAL(files *memberfiles.Files, source *recovery.Source) {
 		warn("the data directory has no WAL (etcd may use a separate --wal-dir). " +
 			"If the member crashed, a restore would lose any writes stored only in the WAL")
 	case len(files.WAL.Damage) > 0:
-		warn("the WAL cannot be read at %s, so it may have had writes that the database lacks. %s", files.WAL.Damage[0], remedy)
-	case files.WALIsBehind() || files.WAL.CutShort:
+		noteCorruption(source, fmt.Sprintf("the WAL cannot be read at %s, so it may have had writes that the database lacks. %s",
+			files.WAL.Damage[0], remedy))
+	case files.WALIsBehind():
+		noteCorruption(source, "the WAL has been cut short and ends before the database, so it may have had further writes. "+remedy)
+	case files.WAL.CutShort: // it may have lost only the space that etcd allocates in advance
 		warn("the WAL has been cut short, so it may have had writes that the database lacks. %s", remedy)
 	}
 	writes := files.WritesAfter(source.RaftIndex)

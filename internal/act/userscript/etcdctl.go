@@ -1,0 +1,78 @@
+package userscript
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
+)
+
+// WrapEtcdctl returns a script's environment with a PATH whose etcdctl accepts etcd-drill's settings both as variables and as flags. The
+// real etcdctl exits if a flag's variable is also set (pkg/flags/flag.go, verifyEnv), so a wrapper in a new subdirectory of parent unsets
+// the variable first. If no conflict is possible, the environment is returned unchanged.
+func WrapEtcdctl(env []string, parent string) ([]string, error) {
+	var rules string
+	for _, flag := range []string{"cacert", "cert", "key"} {
+		rules += unsetRule(env, flag, "")
+	}
+	// A script that contacts a different cluster must not pass, so this flag has to specify one of the members.
+	for url := range strings.SplitSeq(valueIn(env, "ETCDCTL_ENDPOINTS"), ",") {
+		rules += unsetRule(env, "endpoints", url)
+	}
+	path := valueIn(env, "PATH")
+	etcdctl := findEtcdctl(path)
+	_, shellErr := os.Stat("/bin/sh")
+	if rules == "" || etcdctl == "" || shellErr != nil || strings.ContainsRune(parent, os.PathListSeparator) {
+		return env, nil //nolint:nilerr // without a shell, the real etcdctl is the best there is
+	}
+	dir, err := os.MkdirTemp(parent, "etcdctl-")
+	if err != nil {
+		return nil, fmt.Errorf("provide etcdctl: %w", err)
+	}
+	const everyone = 0o755 // a runbook may change to a different user, and the wrapper has no secrets
+	wrapper := filepath.Join(dir, "etcdctl")
+	script := "#!/bin/sh\n" + rules + "exec " + shell.Quote(etcdctl) + " \"$@\"\n"
+	err = errors.Join(os.WriteFile(wrapper, []byte(script), 0o600), os.Chmod(wrapper, everyone), os.Chmod(dir, everyone))
+	if err != nil {
+		return nil, fmt.Errorf("provide etcdctl: %w", err)
+	}
+	env = slices.DeleteFunc(slices.Clone(env), func(variable string) bool { return strings.HasPrefix(variable, "PATH=") })
+	return append(env, "PATH="+dir+string(os.PathListSeparator)+path), nil
+}
+
+// unsetRule returns the shell command that unsets a flag's variable if the arguments have that flag, with a value that starts with prefix.
+// A variable that the script has changed stays set. The result is empty if env lacks the variable.
+func unsetRule(env []string, flag, prefix string) string {
+	name := "ETCDCTL_" + strings.ToUpper(flag)
+	value := valueIn(env, name)
+	if value == "" {
+		return ""
+	}
+	return fmt.Sprintf("case \" $*\" in *%s* | *%s*) [ \"${%[3]s-}\" != %s ] || unset %[3]s ;; esac\n",
+		shell.Quote(" --"+flag+"="+prefix), shell.Quote(" --"+flag+" "+prefix), name, shell.Quote(value))
+}
+
+// valueIn returns the last value of a variable, which is the one that a process gets.
+func valueIn(env []string, name string) string {
+	for _, variable := range slices.Backward(env) {
+		if value, found := strings.CutPrefix(variable, name+"="); found {
+			return value
+		}
+	}
+	return ""
+}
+
+// findEtcdctl returns the first etcdctl in the absolute directories of a PATH, or "".
+func findEtcdctl(path string) string {
+	for _, dir := range filepath.SplitList(path) {
+		if found, err := exec.LookPath(filepath.Join(dir, "etcdctl")); err == nil && filepath.IsAbs(found) {
+			return found
+		}
+	}
+	return ""
+}

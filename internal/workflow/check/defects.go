@@ -1,0 +1,41 @@
+package check
+
+import (
+	"slices"
+
+	"github.com/etcd-drill/etcd-drill/internal/ledger"
+	"github.com/etcd-drill/etcd-drill/internal/spec"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+	"github.com/etcd-drill/etcd-drill/recovery"
+)
+
+// noteCorruption turns the corruption that the offline check has seen into findings, although the backup can be restored. A benchmark only
+// measures the restore, and a restored cluster is only compared with the backup that the user has chosen.
+func (c *backupCheck) noteCorruption() {
+	if backup := c.Drill.Spec().UserBackup; spec.IsForBenchmark(backup) || backup.Restored != nil || c.onlyServes {
+		return
+	}
+	c.defects = append(c.defects, corruptionIn(c.source)...)
+	c.source.Warnings = slices.DeleteFunc(c.source.Warnings, func(w string) bool { return slices.Contains(c.source.Corruption, w) })
+}
+
+// corruptionIn returns a finding for each sign of corruption in a backup that can be restored.
+func corruptionIn(source recovery.Source) (findings []verify.Finding) {
+	if slices.ContainsFunc(source.Alarms, func(a ledger.Alarm) bool { return a.Type == "CORRUPT" }) {
+		findings = append(findings, verify.Finding{
+			Kind:    verify.BadSource,
+			Outcome: verify.Damaged,
+			Text:    "the backup has a CORRUPT alarm, which means that etcd found different data on the cluster's members",
+			Do:      "Run `etcd-drill diagnose` on the cluster to find the corrupt member, and then take a new backup",
+		})
+	}
+	for _, text := range source.Corruption {
+		findings = append(findings, verify.Finding{
+			Kind:    verify.BadSource,
+			Outcome: verify.Damaged,
+			Text:    text,
+			Do:      "Keep this backup until you have an intact one, for example from a different member",
+		})
+	}
+	return findings
+}
