@@ -6,14 +6,15 @@
 groups:
   - name: etcd-drill
     rules:
+      # This rule includes `etcd-drill backup`, because only one job fails after the cluster has lost its data.
       - alert: EtcdBackupTestFailed
-        expr: etcd_drill_failure{command="check", reason="verification"} == 1
+        expr: etcd_drill_failure{command=~"check|backup", reason="verification"} == 1
         for: 5m
         labels:
           severity: critical
         annotations:
           summary: "The etcd backup failed verification ({{ $labels.name }} on {{ $labels.instance }})."
-          description: "Run `etcd-drill report` in the job's directory for the reason, then take a new backup."
+          description: "Run `etcd-drill report` in the job's directory for the reason and the next step."
 
       - alert: EtcdBackupTooOld
         expr: etcd_drill_failure{command="check", reason="backup_age"} == 1

@@ -3,6 +3,7 @@ package e2e
 import (
 	"encoding/json"
 	"os"
+	"path/filepath"
 	"time"
 
 	. "github.com/onsi/ginkgo/v2"
@@ -25,5 +26,19 @@ var _ = Describe("backup age", Label("cli", "etcd"), func() {
 		Expect(result.Backup.AgeSource).To(Equal("name"))
 		Expect(result.Backup.AgeSince).To(BeTemporally("==", taken))
 		Expect(*result.Targets[0].Measured).To(BeNumerically(">=", 12*time.Hour))
+	})
+
+	It("fails a directory whose daily backups have stopped", func(ctx SpecContext) {
+		u := processUser()
+		dir := filepath.Dir(tempPath("backups"))
+		cluster, backup := startOwnCluster(ctx, "a")
+		cluster.stop(ctx)
+		for days := 90; days < 93; days++ {
+			name := time.Now().AddDate(0, 0, -days).UTC().Format("etcd-20060102T150405Z.db")
+			Expect(os.WriteFile(filepath.Join(dir, name), must(os.ReadFile(backup)), 0o600)).To(Succeed())
+		}
+		p := u.run("check", dir)
+		p.expectExit(ctx, 1)
+		Expect(p.report().Backup.Concerns).To(ConsistOf(HaveField("Kind", report.SeriesStopped)))
 	})
 })

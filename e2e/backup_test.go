@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"os"
@@ -90,6 +91,67 @@ var _ = Describe("backup", Label("cli", "etcd"), func() {
 		p.expectExit(ctx, 1)
 		Expect(a.results(ctx)).To(Equal([]string{"FAILED"}))
 		Expect(string(p.Out.Contents())).To(And(ContainSubstring("Verified 2 keys"), ContainSubstring("Saved ")))
+	})
+
+	It("keeps and uploads the snapshot of a member without quorum, but does not pass", func(ctx SpecContext) {
+		cluster, _ := startOwnCluster(ctx, "a", "b")
+		a := cluster[0]
+		cluster[1].kill()
+		file := a.backUp(ctx, 2, filepath.Join(a.home, "backups"), "--upload", `cp "$BACKUP" uploaded`)
+		Expect(digest(filepath.Join(a.home, "uploaded"))).To(Equal(digest(file)))
+		p := a.run("check", a.clientURL, "--members", "1")
+		p.expectExit(ctx, 2)
+		Expect(p.report().Verdict.Outcome).To(Equal(verify.Intact))
+		Expect(p.report().Backup.Concerns).To(ConsistOf(HaveField("Kind", report.NoQuorum)))
+	})
+
+	It("fails after the cluster has lost its data, and passes after the restore that it suggests", func(ctx SpecContext) {
+		cluster, _ := startOwnCluster(ctx, "a")
+		a := cluster[0]
+		dir := filepath.Join(a.home, "backups")
+		before := a.backUp(ctx, 0, dir, "--keep-last", "1")
+		a.wipe()
+		a.start()
+		a.write(ctx, "heartbeat")
+		after := a.backUp(ctx, 1, dir, "--keep-last", "1", "--upload", `cp "$BACKUP" uploaded`)
+		Expect(digest(filepath.Join(a.home, "uploaded"))).To(Equal(digest(after)))
+		p := a.run("check", dir)
+		p.expectExit(ctx, 1)
+		Expect(p.report().Backup.Concerns).To(ConsistOf(HaveField("Kind", report.Rewound)))
+
+		cluster.stop(ctx)
+		refused := a.restore(dir, "--yes", "--force")
+		refused.expectExit(ctx, 2)
+		Expect(string(refused.Err.Contents())).To(And(ContainSubstring(after), ContainSubstring("etcd-drill restore "+before)))
+		a.restored(ctx, before, "--force")
+		a.start()
+		cluster.expectKeys(ctx, "after", "before")
+		a.backUp(ctx, 0, dir, "--keep-last", "1")
+	})
+
+	It("finds a corrupt member although the cluster is compacted during the download", func(ctx SpecContext) {
+		cluster := newOwnCluster(ctx, "http", "a", "b")
+		a, b := cluster[0], cluster[1]
+		cluster.start()
+		must(a.client(ctx).Put(ctx, "key", "GOODVALUE"+strings.Repeat("x", 100<<10)))
+		backUpWhileCompacting := func(code int) {
+			GinkgoHelper()
+			cluster.expectKeys(ctx, "key")
+			dir := tempPath("backups")
+			p := a.run("backup", dir, a.clientURL, "--rate", "64K")
+			Eventually(ctx, func() ([]string, error) { return filepath.Glob(filepath.Join(dir, ".etcd-drill/*.part*")) }).ShouldNot(BeEmpty())
+			client := a.client(ctx)
+			must(client.Put(ctx, "other", ""))
+			must(client.Compact(ctx, must(client.Delete(ctx, "other")).Header.Revision))
+			p.expectExit(ctx, code)
+			Expect(p.report().Verdict.Checks).NotTo(ContainElement(HaveField("Waiver", verify.OtherRevisions)))
+		}
+		backUpWhileCompacting(0)
+		cluster[1:].stop(ctx)
+		db := filepath.Join(b.dataDir, "member/snap/db")
+		Expect(os.WriteFile(db, bytes.ReplaceAll(must(os.ReadFile(db)), []byte("GOODVALUE"), []byte("EVILVALUE")), 0o600)).To(Succeed())
+		b.start()
+		backUpWhileCompacting(1)
 	})
 
 	It("stores a good snapshot although etcd has a bug in its watches", func(ctx SpecContext) {

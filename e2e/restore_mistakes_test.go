@@ -89,8 +89,11 @@ var _ = Describe("restore catches a mistake:", Label("cli", "etcd"), func() {
 		content := must(os.ReadFile(backup))
 		truncated := filepath.Join(filepath.Dir(backup), "new.db")
 		Expect(os.WriteFile(truncated, content[:len(content)/2], 0o600)).To(Succeed())
-		Expect(string(a.restored(ctx, filepath.Dir(backup)).Err.Contents())).To(And(
-			MatchRegexp("Warning: .*%s", truncated), ContainSubstring("does not exist")))
+		refused := a.restore(filepath.Dir(backup), "--yes")
+		refused.expectExit(ctx, 2)
+		Expect(string(refused.Err.Contents())).To(And(ContainSubstring("new.db"), ContainSubstring("backup.db")))
+		a.wipe()
+		Expect(string(a.restored(ctx, backup).Err.Contents())).To(ContainSubstring("does not exist"))
 
 		By("undoing the restore of a member that had no data")
 		Expect(string(a.restored(ctx, "--undo").Err.Contents())).NotTo(ContainSubstring("Start etcd"))

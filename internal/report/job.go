@@ -4,10 +4,12 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/etcd-drill/etcd-drill/internal/sys/problem"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
+	"github.com/etcd-drill/etcd-drill/internal/sys/wrap"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
@@ -91,6 +93,7 @@ func (j *Job) answer() answer {
 // did not pass. It omits Job.Failure, which the caller prints as an error. The report must have a Job.
 func WriteJob(w io.Writer, r Report, s Style) error {
 	var lines []string
+	var concerns []string
 	if r.testResult() != Passed && (r.Job.Failure == "" || r.outcome() == verify.Damaged) {
 		if err := WriteText(w, r, s); err != nil {
 			return err
@@ -102,8 +105,11 @@ func WriteJob(w io.Writer, r Report, s Style) error {
 		for _, warning := range r.warnings() {
 			lines = append(lines, "Warning: "+warning)
 		}
+		for _, c := range r.concerns() {
+			concerns = append(concerns, c.result().label()+": "+c.Problem+".", wrap.NextLabel+" "+c.Next+".")
+		}
 	}
-	return WriteLines(w, mapSlice(append(lines, r.jobLines()...), printable))
+	return WriteLines(w, mapSlice(slices.Concat(lines, r.jobLines(), concerns), printable))
 }
 
 func (r Report) jobLines() (lines []string) {

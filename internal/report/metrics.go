@@ -137,9 +137,9 @@ func (r Report) failureReason() string {
 	switch {
 	case r.Result() != Failed:
 		return ""
-	case r.resultWithoutTargets() == Failed:
+	case r.resultWithoutTargets() == Failed, r.hasConcern(Rewound):
 		return reasonVerification
-	case slices.ContainsFunc(r.missedTargets(), r.limitsBackupAge):
+	case slices.ContainsFunc(r.missedTargets(), r.limitsBackupAge), r.hasConcern(SeriesStopped):
 		return reasonBackupAge
 	}
 	return reasonTarget

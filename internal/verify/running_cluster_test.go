@@ -11,6 +11,9 @@ func TestRunningClusterDivergence(t *testing.T) {
 	read := func(member string, earlier, later int64) MemberHash {
 		return MemberHash{Member: member, HashKV: 77, Revisions: Revisions{Earlier: earlier, Later: later}}
 	}
+	compacted := func(member string, hash uint32) MemberHash {
+		return MemberHash{Member: member, Fault: "compacted", Compacted: true, Current: &CurrentHash{Revision: 60, HashKV: hash}}
+	}
 	for name, c := range map[string]struct {
 		living []MemberHash
 		want   string
@@ -24,6 +27,8 @@ func TestRunningClusterDivergence(t *testing.T) {
 			"members a and d differ from b, c and e"},
 		"one is unreadable":        {[]MemberHash{{Member: "a", Fault: "no answer"}, quiet("b", 50), quiet("c", 40)}, "member c differs from b"},
 		"later Raft index":         {[]MemberHash{quiet("a", 50), {Member: "b", Fault: "x", Applied: index + 1, Revision: 51}}, none},
+		"equal after a compaction": {[]MemberHash{compacted("a", 77), compacted("b", 77)}, none},
+		"compacted and different":  {[]MemberHash{compacted("a", 77), compacted("b", 77), compacted("c", 78)}, "member c differs from a and b"},
 		"compaction differs":       {[]MemberHash{busy("a", 77), {Member: "b", HashKV: 78, From: 20}}, none},
 		"stuck, with equal hashes": {[]MemberHash{read("a", 50, 52), read("b", 51, 52), read("c", 40, 40)}, "member c differs from a and b"},
 		"lagging, then caught up":  {[]MemberHash{read("a", 50, 53), read("b", 51, 51), read("c", 40, 52)}, none},

@@ -80,7 +80,7 @@ spec:
       initContainers:
         - name: restore
           image: $image
-          args: [restore, "$backup", --plan=$plan, --yes]
+          args: [restore, "$backup", --plan=$plan, --yes, --force=$force]
           env:
             - {name: ETCD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: ETCD_DATA_DIR, value: /data/etcd}

@@ -30,7 +30,8 @@ type Choice struct {
 	Doubt    string
 	Warnings []string
 
-	alternative *Backup // the other backup that Doubt mentions
+	alternative *Backup   // the other backup that Doubt mentions
+	eligible    []*Backup // the backups that Newest was chosen from, newest first
 }
 
 // Choose returns the newest of one or more backups. It considers the last backup of each job (a series of names that differ only in their
@@ -44,13 +45,16 @@ func Choose(backups []*Backup, differ func(a, b *Backup) (bool, error)) (Choice,
 	if len(candidates) == 0 {
 		// No path could be read. Prefer to report a directory, which is more likely to hold a backup than a file with an unrelated name.
 		dir := slices.IndexFunc(backups, func(b *Backup) bool { return b.isDir })
-		return Choice{Newest: backups[max(dir, 0)]}, nil
+		return Choice{Newest: backups[max(dir, 0)], eligible: backups}, nil
 	}
 	c, err := chooseAmong(eligibleBackups(candidates), differ)
 	if err != nil {
 		return c, err
 	}
 	c.reportUnreadable(backups, isIntended)
+	if c.Newest.isUnverified() {
+		c.Warnings = append(c.Warnings, "`etcd-drill backup` did not verify "+DisplayName(c.Newest.Name))
+	}
 	for _, backup := range backups {
 		if backup.kind == kindInUse && c.Newest.kind != kindInUse {
 			c.Warnings = append(c.Warnings, DisplayName(backup.Name)+" was skipped, because it is in use by a running etcd")
@@ -63,7 +67,7 @@ func Choose(backups []*Backup, differ func(a, b *Backup) (bool, error)) (Choice,
 func chooseAmong(backups []*Backup, differ func(a, b *Backup) (bool, error)) (Choice, error) {
 	jobs := jobsOf(backups)
 	best := slices.MaxFunc(jobs, compareJobs)
-	c := Choice{Newest: best.last}
+	c := Choice{Newest: best.last, eligible: backups}
 	if !isUsable(c.Newest) {
 		// If its job has no usable backup, the file may belong to a different cluster than the usable backups do.
 		if i := slices.IndexFunc(backups, isUsable); i >= 0 && best.newestUsable == nil {

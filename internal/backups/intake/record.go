@@ -16,6 +16,13 @@ import (
 type recordedOrder struct {
 	series   string
 	sequence int64
+	// keys is the number of keys without a lease, or nil if it is unknown.
+	keys *int64
+	// If the revision is below the previous backup's, isRewound means that it has gone back, and isBehind that the member was lagging.
+	isRewound bool
+	isBehind  bool
+	// hadNoVerdict is set for an unverified snapshot that has not failed its verification.
+	hadNoVerdict bool
 }
 
 // readRecordedOrder reads the record that internal/ops/backupdir keeps for a file. It ignores a record that cannot be read, or that
@@ -27,13 +34,24 @@ func readRecordedOrder(path string, size int64) recordedOrder {
 			Source   struct{ Cluster, Host string }
 			Sequence int64
 			Checksum []byte
+			Unleased *int64 `json:"unleasedKeys"`
+			Rewound  bool
+			Behind   bool
+			Failed   bool
 		}
 		text := readRange(filepath.Join(filepath.Dir(path), ".etcd-drill", filepath.Base(path)+kind), 0, maxRecordBytes)
 		if json.Unmarshal(text, &record) != nil || len(record.Checksum) == 0 {
 			continue
 		}
 		if bytes.Equal(record.Checksum, readRange(path, size-sha256.Size, sha256.Size)) {
-			return recordedOrder{series: record.Source.Cluster + kind + record.Source.Host, sequence: record.Sequence}
+			return recordedOrder{
+				series:       record.Source.Cluster + kind + record.Source.Host,
+				sequence:     record.Sequence,
+				keys:         record.Unleased,
+				isRewound:    record.Rewound,
+				isBehind:     record.Behind,
+				hadNoVerdict: kind == ".unverified" && !record.Failed,
+			}
 		}
 	}
 	return recordedOrder{}

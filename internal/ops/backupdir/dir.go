@@ -110,13 +110,23 @@ func (d *Dir) CheckDigest(want string) error {
 	return nil
 }
 
-// Commit gives the verified snapshot at Partial its final name, and returns its path.
+// Commit gives the verified snapshot at Partial its final name, and returns its path. If it is Rewound, the last backup before it
+// is kept like one before a drop in keys.
 func (d *Dir) Commit(b Backup) (string, error) {
 	records, err := d.records(verified)
 	if err != nil {
 		return "", err
 	}
-	return d.store(d.Partial(), record{Backup: b, Sequence: records.of(b.Source).lastSequence() + 1, kind: verified})
+	records = records.of(b.Source)
+	next := record{Backup: b, Sequence: records.lastSequence() + 1, kind: verified}
+	if last := records.lastCurrent(); b.Rewound && last.path != "" {
+		last.KeysAfter = new(last.keysOf(next))
+		last.RevisionAfter = b.Revision
+		if err := d.write(d.recordPath(last), last); err != nil {
+			return "", err
+		}
+	}
+	return d.store(d.Partial(), next)
 }
 
 // store moves a snapshot to a new name, and writes its record. A record without a kind is not written.

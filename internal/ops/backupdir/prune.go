@@ -56,6 +56,9 @@ func (d *Dir) PruneOverdue(source Source, policy Policy, upload func(path string
 	if err != nil {
 		return Pruning{}, err
 	}
+	if len(list) > 0 && list[0].Behind { // it cannot take the place of the others
+		return Pruning{}, nil
+	}
 	if upload != nil && len(list) > 0 && !list[0].Uploaded && slices.ContainsFunc(policy.expired(list), list.isDeletable) {
 		if err := upload(list[0].path); err != nil {
 			return Pruning{}, err
@@ -94,6 +97,10 @@ func (d *Dir) prune(list records, policy Policy) (result Pruning, err error) {
 }
 
 func (r record) dropNote() string {
+	if r.RevisionAfter != 0 {
+		return fmt.Sprintf("%s is kept, because the revision then went back from %d to %d. Delete it if that was intended.",
+			shell.Path(r.path), r.Revision, r.RevisionAfter)
+	}
 	return fmt.Sprintf("%s is kept, because the number of keys then dropped from %d to %d. Delete it if that was intended.",
 		shell.Path(r.path), r.lastingKeys(), *r.KeysAfter)
 }

@@ -71,6 +71,8 @@ type world struct {
 	last   int
 	// lastUploaded is the index of the last snapshot that was uploaded.
 	lastUploaded int
+	// isRewound is set if the last job has found that the revision has gone back.
+	isRewound bool
 }
 
 func (w *world) has(t trouble) bool { return w.hour < w.until[t] }
@@ -295,6 +297,7 @@ func (w *world) runJob() (result report.Job, err error) {
 	defer func() {
 		w.job = nil
 		result = j.result
+		w.isRewound = j.rewound != nil
 		if cause := recover(); cause == errKilled { //nolint:errorlint // any other panic is a bug
 			err = errKilled
 		} else if cause != nil {
@@ -333,7 +336,7 @@ func (w *world) runHour() {
 	count := len(w.snapshots)
 	result, err := w.runJob()
 	passed := err == nil && result.File != ""
-	if series := w.seriesOf(w.source); passed && !w.has(noQuorum) && !w.clock.Before(series.lastTime) {
+	if series := w.seriesOf(w.source); passed && !w.has(noQuorum) && !w.clock.Before(series.lastTime) && !w.isRewound {
 		series.overdue = 0
 	}
 	if len(w.snapshots) > count {
@@ -356,7 +359,7 @@ func (w *world) runHour() {
 		w.seen["no room"]++
 	case errors.Is(err, errKilled):
 		w.seen["killed"]++
-	case passed && !result.Pruned && !isTroubled:
+	case passed && !result.Pruned && !isTroubled && !w.isRewound:
 		w.seen["clock went back"]++
 	}
 }

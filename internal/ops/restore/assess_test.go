@@ -106,6 +106,12 @@ func TestRefusals(t *testing.T) {
 			want:    ErrMemberLost,
 			forced:  ErrMemberLost,
 		},
+		"unrelated data and a typed confirmation": {arrange: func(s *situation) { s.local.live.RestorePoint = 101 }},
+		"unrelated data and --yes": {
+			arrange: func(s *situation) { s.local.live.RestorePoint = 101; s.unattended = true },
+			want:    ErrUnrelatedData,
+		},
+		"a rollback with --yes":         {arrange: func(s *situation) { s.local.live.RestorePoint = 101; s.unattended = true; s.localContinues = true }},
 		"an undone plan that never ran": {arrange: func(s *situation) { s.record(datadir.Undo, s.database(noQuorum)) }},
 		"an undone plan that ran": {
 			arrange: func(s *situation) { s.record(datadir.Undo, s.database(0)) },
@@ -144,8 +150,8 @@ func TestPlanExceedsEveryRevisionSeen(t *testing.T) {
 			t.Errorf("%s: got %v, want %v", name, err, ErrStalePlan)
 		}
 		s.plan = Plan{}
-		if plan, err := s.choosePlan(0); plan.revision != high+recovery.UsualBump || err != nil {
-			t.Errorf("%s: got plan %v, %v, want revision %d", name, plan, err, high+recovery.UsualBump)
+		if plan, err := s.choosePlan(0); plan.revision < high+recovery.UsualBump || err != nil {
+			t.Errorf("%s: got plan %v, %v, want at least revision %d", name, plan, err, high+recovery.UsualBump)
 		}
 	}
 }

@@ -26,6 +26,8 @@ var (
 	ErrHasQuorum = errors.New("the old cluster still has quorum")
 	// ErrQuorumUnknown means that enough members of the old cluster are running for quorum, but that they could not be read.
 	ErrQuorumUnknown = errors.New("it is unknown whether the old cluster has quorum")
+	// ErrUnrelatedData means that the local data is not from the backup's cluster, and that nobody has agreed to replace it.
+	ErrUnrelatedData = errors.New("the local data does not share the backup's history, and --yes does not accept that risk")
 	// ErrOutsider means that a member of the old cluster is running, and that the plan would not replace it.
 	ErrOutsider = errors.New("a member of the old cluster is still running but is not in the plan")
 	// ErrUnidentified means that a server responds at a member's address, but does not reveal its cluster.

@@ -20,6 +20,7 @@ func (op *operation) prepare(ctx context.Context, b backup) (s situation, notice
 	s.hasManifest = op.Local.Startup.IsComplete() && op.Local.Startup.Kind != node.FromConfigFile
 	s.walSpecified = op.Local.WALDir != "" || op.Local.DefaultWALSpecified
 	s.createsPlan = op.Plan.IsZero()
+	s.unattended = op.Unattended
 	if !op.AnyDistribution {
 		if err := b.checkDistribution(); err != nil {
 			return s, nil, err
@@ -98,18 +99,15 @@ func (op *operation) look(ctx context.Context, b backup, s *situation) error {
 	if err := s.running.classify(ctx, b, planned, op.local.earlierClusters()); err != nil {
 		return err
 	}
-	// Compare histories only if the local data may be related to the backup. Otherwise, s.localContinues stays false.
 	live := op.local.live
-	restoredHere := slices.ContainsFunc(op.local.jobs, func(j job) bool { return createdBy(j.plan, live) })
-	if !restoredHere && !overlap(live.MemberIDs(), b.source.MemberIDs()) {
+	if live.RestorePoint <= 1 {
 		return nil
 	}
 	older, newer := b.source, live
 	if older.RestorePoint > newer.RestorePoint {
 		older, newer = newer, older
 	}
-	forked, err := offline.Forked(ctx, op.Worker, older.Path, newer.Path)
-	s.localContinues = !forked
+	s.localContinues, err = offline.SameCluster(ctx, op.Worker, older.Path, newer.Path, overlap(live.MemberIDs(), b.source.MemberIDs()))
 	return err
 }
 

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcd-drill/etcd-drill/internal/etcd/startrevision"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
@@ -64,24 +65,8 @@ func TestEveryPlanHasItsOwnCluster(t *testing.T) {
 
 func TestStartRevision(t *testing.T) {
 	now := time.Date(2027, time.March, 1, 0, 0, 0, 0, time.UTC)
-	start := func(highest int64, now time.Time) int64 {
-		revision, err := startRevision(highest, 0, now)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return revision
-	}
-	first := start(100, now)
-	if anHourOfWrites := first + 3600*5000; start(100, now.Add(time.Hour)) <= anHourOfWrites {
-		t.Error("a restore that cannot see an earlier one reuses its revisions")
-	}
-	for _, clock := range []time.Time{now, {}, time.Unix(0, 0)} {
-		if got := start(first, clock); got != first+recovery.UsualBump {
-			t.Errorf("at %v: got revision %d, want %d", clock, got, first+recovery.UsualBump)
-		}
-	}
-	if got := start(100, now.AddDate(9000, 0, 0)); got >= 1e14 {
-		t.Errorf("clock far in the future: got revision %d, want less than 1e14", got)
+	if got, err := startRevision(100, 0, now); got != startrevision.At(now) || err != nil {
+		t.Errorf("the default: got %d, %v, want %d", got, err, startrevision.At(now))
 	}
 	if got, err := startRevision(100, 50, now); got != 150 || err != nil {
 		t.Errorf("an explicit bump: got %d, %v, want 150", got, err)

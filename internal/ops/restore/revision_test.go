@@ -2,6 +2,7 @@ package restore
 
 import (
 	"testing"
+	"time"
 
 	"github.com/etcd-drill/etcd-drill/internal/ops/datadir"
 	"github.com/etcd-drill/etcd-drill/recovery"
@@ -24,7 +25,10 @@ func TestNewPlanWarnsIfTheLastRevisionIsUnknown(t *testing.T) {
 		s := newSituation(t)
 		s.createsPlan = true
 		test.arrange(&s)
-		if got := s.revisionNotices(); (len(got) > 0) != test.warns {
+		if got := s.revisionNotices(time.Date(2027, time.March, 1, 0, 0, 0, 0, time.UTC)); len(got) > 0 {
+			t.Errorf("%s, with a correct clock: got %v", name, got)
+		}
+		if got := s.revisionNotices(time.Unix(0, 0)); (len(got) > 0) != test.warns {
 			t.Errorf("%s: got %v, want a warning: %t", name, got, test.warns)
 		}
 	}

@@ -3,6 +3,7 @@ package check
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/report"
@@ -80,6 +81,10 @@ func (c *backupCheck) backupReport(bump uint64) *report.Backup {
 		ExtraSteps:     c.extraSteps(),
 		Against:        c.difference,
 		ComparedOnly:   d.Spec().UserBackup.Restored != nil,
+	}
+	out.Concerns = c.origin.Concerns()
+	if goals := d.Opts().Goals; !out.ComparedOnly && !spec.IsForBenchmark(d.Spec().UserBackup) {
+		out.Concerns = append(out.Concerns, c.received.Concerns(time.Now(), goals.RPO != nil || goals.CanaryAge != nil)...)
 	}
 	out.FreeBytes = c.contents.FreeBytes
 	out.OldRevisionBytes = c.contents.OldRevisionBytes
