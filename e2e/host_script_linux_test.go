@@ -83,6 +83,15 @@ exits 64 check backup.db --runbook ./harmless.sh
 		Expect(onHostWithOwnEtcd(ctx, "exits 1 check backup.db --runbook ./confirmed.sh")).To(ContainSubstring("started with /"))
 	})
 
+	It("may leave a share mounted, which is named and not emptied", func(ctx SpecContext) {
+		Expect(onHostWithOwnEtcd(ctx, `
+mkdir share; cp backup.db share
+printf '#!/bin/sh\nmkdir $DRILL_STORE/share; mount --bind /run/work/share $DRILL_STORE/share; exit 1\n' >save.sh; chmod +x save.sh
+printf 'members: 1\nkeys: 10\nsteps: [{backup: a}]\n' >s.yaml
+exits 1 rehearse --scenario s.yaml --backup-command ./save.sh --keep none >&2
+[ -e share/backup.db ]`)).To(And(MatchRegexp(`still mounted at \S+/store/share,`), Not(ContainSubstring("rm -r"))))
+	})
+
 	It("is refused by drill.Rehearse before there is a run directory", func(ctx SpecContext) {
 		spec := drill.DefaultSpec()
 		spec.Runbook = processUser().put("restore.sh", []byte("#!/bin/sh\necho systemctl\n"))

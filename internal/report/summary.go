@@ -34,6 +34,8 @@ type Leftovers struct {
 	Kept []KeptDir `json:"kept,omitempty"`
 	// Runs is the directory that contains this run and possibly others, with its total size. The caller must quote its Path for the shell.
 	Runs KeptDir `json:"-"`
+	// HasMounts is set if a file system is mounted below Runs, which rm would empty.
+	HasMounts bool `json:"-"`
 }
 
 // KeptDir is a directory that was kept after a run, with its size.
@@ -87,7 +89,7 @@ func (l Leftovers) texts() []string {
 	} else if len(l.Names) > 0 {
 		texts = append(texts, fmt.Sprintf("Left behind: %s. Run `etcd-drill clean` to finish the cleanup.", strings.Join(l.Names, ", ")))
 	}
-	if len(l.Kept) > 0 {
+	if len(l.Kept) > 0 && !l.HasMounts {
 		texts = append(texts, fmt.Sprintf("%s uses %s. To delete it, run `rm -r %s` while no test is running.",
 			l.Runs.Path, FormatSize(l.Runs.SizeBytes), l.Runs.Path))
 	}

@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/moby/sys/mountinfo"
 	"golang.org/x/sys/unix"
@@ -100,6 +101,24 @@ func uninterrupted(call func() error) error {
 			return err
 		}
 	}
+}
+
+// MountPoints returns the mount points below a directory, as far as they can be determined.
+func MountPoints(dir string) (points []string) {
+	dir, err := filepath.Abs(dir)
+	if err == nil {
+		dir, err = filepath.EvalSymlinks(dir)
+	}
+	if err != nil {
+		return nil
+	}
+	mounts, _ := mountinfo.GetMounts(mountinfo.PrefixFilter(dir)) // RemoveAll does not depend on the list
+	for _, mount := range mounts {
+		if mount.Mountpoint != dir && !slices.Contains(points, mount.Mountpoint) {
+			points = append(points, mount.Mountpoint)
+		}
+	}
+	return points
 }
 
 // Walk is like filepath.WalkDir, but skips the mount points below root.

@@ -43,6 +43,9 @@ func mountShare(t *testing.T) (root, share string) {
 func TestNothingCrossesAMountPoint(t *testing.T) {
 	root, share := mountShare(t)
 	point := filepath.Join(root, "a/share")
+	if got := MountPoints(root); len(got) != 1 || got[0] != point {
+		t.Errorf("got the mount points %q, want %s", got, point)
+	}
 	Grant(root)
 	for _, err := range []error{RemoveAll(point), RemoveAll(root), ForceRemoveAll(root)} {
 		if !errors.Is(err, ErrMountPoint) || !strings.HasPrefix(err.Error(), point+" ") {

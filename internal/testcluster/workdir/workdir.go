@@ -90,12 +90,12 @@ func RemoveAll(dir string) error {
 		return err
 	}
 	for _, entry := range entries {
-		if entry.Name() == Marker {
-			continue
+		if entry.Name() != Marker {
+			err = errors.Join(err, filetree.ForceRemoveAll(filepath.Join(dir, entry.Name())))
 		}
-		if err := filetree.ForceRemoveAll(filepath.Join(dir, entry.Name())); err != nil {
-			return err
-		}
+	}
+	if err != nil {
+		return err
 	}
 	return filetree.RemoveAll(dir)
 }

@@ -3,6 +3,7 @@ package phase
 import (
 	"context"
 	"errors"
+	"fmt"
 	"sync"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/act/userscript"
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/sys/filetree"
+	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
@@ -106,12 +108,26 @@ func (d *Drill) Close(ctx context.Context) error {
 	case d.run != nil && siteErr != nil:
 		addErr(d.run.Leave(keep))
 	case d.run != nil:
-		addErr(d.run.Close(keep))
+		if err := d.run.Close(keep); !errors.Is(err, filetree.ErrMountPoint) { // a backup command may mount a share for the restore
+			addErr(err)
+		}
 	}
+	d.warnOfMounts()
 	for _, cleanup := range d.lastCleanups {
 		cleanup()
 	}
 	return errors.Join(append(errs, d.events.Emit(artifacts.EventClosed, ""), d.events.Close())...)
+}
+
+// warnOfMounts adds a warning for each file system that the user's code has left mounted in the work directory.
+func (d *Drill) warnOfMounts() {
+	if d.run == nil {
+		return
+	}
+	for _, point := range filetree.MountPoints(d.run.WorkDir()) {
+		d.warnings = append(d.warnings, fmt.Sprintf("a file system is still mounted at %s, so its files were not removed. "+
+			"Run `umount %s` before you delete the run directory", shell.Escape(point), shell.Quote(point)))
+	}
 }
 
 // closeSite removes the resources outside the run directory, including those of a site that failed to open.
