@@ -27,6 +27,7 @@ type Outage struct {
 	cluster *harness.Cluster
 	victims []Victim
 	window  time.Duration
+	isBrief bool // see Scene.Brief
 	healMu  sync.Mutex
 	healed  bool
 
@@ -47,6 +48,7 @@ func newOutage(f Fault, scene Scene, members []*harness.Member) *Outage {
 		injury:  f.injury,
 		cluster: scene.Cluster,
 		window:  scene.Window,
+		isBrief: scene.Brief && !f.Traits().ComesBack,
 	}
 	if o.window <= 0 {
 		o.window = DefaultWindow

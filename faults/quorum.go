@@ -8,6 +8,8 @@ import (
 	"net"
 	"net/url"
 	"slices"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -45,6 +47,9 @@ type Proof struct {
 	// that fails serializable reads for 10s also counts, and is described in Wrong. If there are no survivors, nothing may respond on any
 	// victim's client port.
 	Lost bool `json:"lost"`
+	// Exited reports whether Scene.Brief has ended the observation: a majority had exited, and each survivor has reported no leader, served
+	// a serializable read and failed a linearizable one.
+	Exited bool `json:"exited,omitempty"`
 	// Committed reports whether a survivor committed a write after the fault took effect. If neither it nor Lost is set, the observation
 	// has shown neither outcome.
 	Committed bool `json:"committed,omitempty"`
@@ -75,14 +80,16 @@ func (e quorumKeptError) Error() string { return e.reason }
 
 // ObserveQuorum determines whether a cluster is without quorum, as Inject does, for a caller that has combined faults itself. survivors
 // are the members that respond to clients; the caller must have confirmed that no other member does. degraded are those of them that a
-// fault slows down, so that a failed request is not held against them. The error is set only if the result is unknown.
-func ObserveQuorum(ctx context.Context, cluster *harness.Cluster, survivors, degraded []string) (Proof, error) {
+// fault slows down, so that a failed request is not held against them. Only the scene's Cluster and Brief apply. The error is set only if
+// the result is unknown.
+func ObserveQuorum(ctx context.Context, scene Scene, survivors, degraded []string) (Proof, error) {
 	if len(survivors) == 0 {
 		now := time.Now()
 		return Proof{Lost: true, Since: now, At: now}, nil
 	}
-	window := election.Scale(DefaultWindow, electionTimeout(cluster))
-	return observeQuorum(ctx, &Outage{Victims: degraded, Survivors: survivors, cluster: cluster, window: window}, nil)
+	window := election.Scale(DefaultWindow, electionTimeout(scene.Cluster))
+	outage := &Outage{Victims: degraded, Survivors: survivors, cluster: scene.Cluster, window: window, isBrief: scene.Brief}
+	return observeQuorum(ctx, outage, nil)
 }
 
 // electionTimeout returns the longest election timeout of the cluster's members.
@@ -133,6 +140,11 @@ func observeQuorum(ctx context.Context, o *Outage, urls map[string]string) (Proo
 
 // observeSurvivors observes all survivors concurrently and combines the results.
 func observeSurvivors(ctx context.Context, o *Outage) (Proof, error) {
+	proof := Proof{Exited: o.isBrief && hasMajorityExited(ctx, o)}
+	window := o.window
+	if proof.Exited {
+		window = 0
+	}
 	results := make([]survivorResult, len(o.Survivors))
 	group, ctx := errgroup.WithContext(ctx)
 	for i, name := range o.Survivors {
@@ -141,7 +153,7 @@ func observeSurvivors(ctx context.Context, o *Outage) (Proof, error) {
 			if err != nil {
 				return err
 			}
-			results[i], err = observeSurvivor(ctx, m, o.window)
+			results[i], err = observeSurvivor(ctx, m, window)
 			if slices.Contains(o.Victims, name) {
 				results[i].violation = "" // the fault itself explains a victim's behavior
 			}
@@ -151,7 +163,6 @@ func observeSurvivors(ctx context.Context, o *Outage) (Proof, error) {
 	if err := group.Wait(); err != nil {
 		return Proof{}, err
 	}
-	var proof Proof
 	for _, result := range results {
 		proof.Reads += result.failedReads
 		proof.Wrong = cmp.Or(proof.Wrong, result.violation)
@@ -160,6 +171,25 @@ func observeSurvivors(ctx context.Context, o *Outage) (Proof, error) {
 		}
 	}
 	return proof, nil
+}
+
+// hasMajorityExited reports whether too many members have exited for the others to elect a leader.
+func hasMajorityExited(ctx context.Context, o *Outage) bool {
+	tolerable := harness.TolerableLoss(o.cluster.Size())
+	if o.cluster.Size()-len(o.Survivors) <= tolerable {
+		return false
+	}
+	var exited atomic.Int64
+	var wg sync.WaitGroup
+	for _, m := range o.cluster.Members() {
+		wg.Go(func() {
+			if !slices.Contains(o.Survivors, m.Name()) && exitsWithin(ctx, Victim{Member: m}, readTimeout) {
+				exited.Add(1)
+			}
+		})
+	}
+	wg.Wait()
+	return exited.Load() > int64(tolerable)
 }
 
 // observeNoSurvivors checks that nothing responds at any client address. The ports of victims that have exited must refuse connections.

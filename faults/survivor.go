@@ -14,6 +14,8 @@ import (
 const (
 	// quickReadTimeout replaces readTimeout while a survivor still reports a leader, so that the loss of the leader is noticed promptly.
 	quickReadTimeout = 50 * time.Millisecond
+	// briefReadTimeout replaces readTimeout for the last read of a brief observation.
+	briefReadTimeout = 200 * time.Millisecond
 	// serializableReadTimeout is how long a member without a leader may keep failing serializable reads while it responds to status
 	// requests. A slow disk can delay such reads.
 	serializableReadTimeout = 10 * time.Second
@@ -32,7 +34,8 @@ type survivorResult struct {
 }
 
 // observeSurvivor waits until a survivor, which is a member that still responds to clients after the fault, has been without quorum for the
-// duration of window. It returns a quorumKeptError if the member serves a linearizable read.
+// duration of window. It returns a quorumKeptError if the member serves a linearizable read. With a window of 0, it waits for one failed
+// read, and does not check the member's watches.
 func observeSurvivor(ctx context.Context, m *harness.Member, window time.Duration) (survivorResult, error) {
 	probe, err := m.Probe(ctx)
 	if err != nil {
@@ -48,7 +51,7 @@ func observeSurvivor(ctx context.Context, m *harness.Member, window time.Duratio
 		start:  time.Now(),
 	}
 	err = await.Until(ctx, await.Condition{Name: m.Name() + " to lose quorum", Interval: time.Millisecond}, o.poll)
-	if err == nil && o.result.violation == "" {
+	if err == nil && o.result.violation == "" && window > 0 {
 		o.result.violation = watches.violation(ctx, probe)
 	}
 	return o.result, err
@@ -79,10 +82,13 @@ func (o *survivorObserver) poll(ctx context.Context) error {
 		o.result.since = time.Now()
 	}
 
-	timeout := readTimeout
+	timeout, patience := readTimeout, 2*min(o.window, DefaultWindow)
+	if o.window == 0 {
+		timeout, patience = briefReadTimeout, 2*DefaultWindow
+	}
 	// A member that still has a leader after several seconds has probably kept its quorum. On a busy machine, only a longer read can prove
 	// that.
-	if stateErr != nil && time.Since(o.start) < 2*min(o.window, DefaultWindow) {
+	if stateErr != nil && time.Since(o.start) < patience {
 		timeout = quickReadTimeout
 	}
 	if err := o.checkLinearizableReadFails(ctx, timeout); err != nil {

@@ -132,15 +132,20 @@ const (
 func (b scenarioBatch) drills(ctx context.Context) iter.Seq[finishedDrill] {
 	cpus := runtime.GOMAXPROCS(0)
 	// The user's scripts may use fixed ports or files, and --count stops at the first failure.
-	isSequential := b.flags.spec.App != nil || spec.HasOwnCommands(b.flags.spec) || b.flags.count > 1
+	isSequential := b.flags.spec.App != nil || b.flags.count > 1
 	if isSequential || cpus == 1 || !sharesCPUs(b.runtime.Name()) {
 		return b.inSequence(ctx)
+	}
+	readyAt := artifacts.EventLoading // a scenario logs EventReady only in its histories
+	if spec.HasOwnCommands(b.flags.spec) {
+		readyAt = artifacts.EventOwnCodeDone
 	}
 	wasOverloaded := exitcause.Overloaded() != ""
 	return overlap{
 		count:     len(b.specs),
 		limit:     min(scenariosPerCPU*cpus, maxScenarios),
 		run:       b.runOne,
+		readyAt:   readyAt,
 		runsAlone: func(i int) bool { return spec.NeedsQuietMachine(b.specs[i], b.flags.goalsFor(b.specs[i])) },
 		hasRoom:   b.hasRoom,
 		settle: func(ctx context.Context) { // otherwise, a report would blame the machine for a load that has ended
@@ -168,8 +173,9 @@ func (b scenarioBatch) hasRoom(ctx context.Context, drills []int) bool {
 	for _, i := range drills {
 		specs = append(specs, b.specs[i])
 	}
-	root := cmp.Or(b.flags.out, drillsDir) // the running scenarios have created it
-	if spec.FitTogether(root, specs) && spec.IdleCPUs(ctx, idleInterval) >= minIdleCPUs {
+	root := cmp.Or(b.flags.out, drillsDir)       // the running scenarios have created it
+	isPaced := spec.HasOwnCommands(b.flags.spec) // the earlier scenarios are about to end
+	if spec.FitTogether(root, specs) && (isPaced || spec.IdleCPUs(ctx, idleInterval) >= minIdleCPUs) {
 		return true
 	}
 	sleepUntil(ctx, end)

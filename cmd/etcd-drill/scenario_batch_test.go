@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/etcd-drill/etcd-drill/drill"
+	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/hunt"
 	"github.com/etcd-drill/etcd-drill/internal/hunt/explore"
 	"github.com/etcd-drill/etcd-drill/internal/report"
@@ -82,7 +83,7 @@ func TestScenariosRunAtOnceAndAreAllCleanedUp(t *testing.T) {
 	defer batch.close() //nolint:errcheck // a close error does not affect the test
 	ctx, interrupt := context.WithCancelCause(t.Context())
 	defer interrupt(nil)
-	o := overlap{count: 3, limit: 3, run: batch.runOne, runsAlone: func(int) bool { return false }}
+	o := overlap{count: 3, limit: 3, run: batch.runOne, readyAt: artifacts.EventLoading, runsAlone: func(int) bool { return false }}
 	o.hasRoom = func(_ context.Context, drills []int) bool {
 		if len(drills) == 3 { // two clusters are up
 			interrupt(errInterrupted)

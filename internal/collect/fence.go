@@ -1,10 +1,13 @@
 package collect
 
 import (
+	"bufio"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/harness"
@@ -14,7 +17,7 @@ import (
 )
 
 const (
-	// fenceWindow is how long the old member is observed while it runs next to the new cluster.
+	// fenceWindow is how long the old member is observed while it runs next to the new cluster, unless it is rejected earlier.
 	fenceWindow = 2 * time.Second
 	// removedExitTimeout is how long a removed member may take to exit after it starts.
 	removedExitTimeout = 15 * time.Second
@@ -130,7 +133,7 @@ func AwaitOldMember(
 }
 
 // observeOldMember waits until the old member responds on its peer port, which proves that it is running, and then polls its client port
-// for fenceWindow.
+// until the new members have rejected its campaign, or else for fenceWindow.
 //
 // If the old cluster had a single member, that member has quorum on its own, so it elects itself and serves clients. It is then only
 // required to keep the old cluster ID. It has no peer to contact, so the observation ends as soon as it serves a client.
@@ -157,11 +160,40 @@ func (c FenceCheck) observeOldMember(ctx context.Context, m *harness.Member, fen
 	return await.Until(ctx, await.Condition{Name: "the fencing check to finish", Timeout: 10 * fenceWindow}, func(ctx context.Context) error {
 		pollOldMember(ctx, probe, fence)
 		fence.Observed = time.Since(start)
-		if servedAlone := fence.SizeOne && fence.OldServed; fence.Observed < fenceWindow && !servedAlone {
+		fence.VotesRejected = !fence.SizeOne && c.areVotesRejected(ctx, m)
+		if servedAlone := fence.SizeOne && fence.OldServed; fence.Observed < fenceWindow && !servedAlone && !fence.VotesRejected {
 			return fmt.Errorf("observed for %s so far", fence.Observed)
 		}
 		return nil
 	})
+}
+
+// messageRejected is what a member logs if a peer of a different cluster has rejected one of its Raft messages
+// (server/etcdserver/api/rafthttp/util.go, checkPostResponse). Without a leader, it sends only requests for votes.
+const messageRejected = "request sent was ignored due to cluster ID mismatch"
+
+// areVotesRejected reports whether the old member has logged a rejection by each new member that it can reach, and there is one. It
+// reaches those that have the peer URL of another old member.
+func (c FenceCheck) areVotesRejected(ctx context.Context, old *harness.Member) bool {
+	logs, err := old.Logs(ctx)
+	if err != nil {
+		return false
+	}
+	defer logs.Close() //nolint:errcheck // read-only
+	var rejections strings.Builder
+	for lines := bufio.NewScanner(logs); lines.Scan(); {
+		if _, fields, found := strings.Cut(lines.Text(), messageRejected); found {
+			rejections.WriteString(fields)
+		}
+	}
+	for _, peer := range c.Old.Members() {
+		hasItsURL := func(m *harness.Member) bool { return m.Seat().PeerURL == peer.Seat().PeerURL }
+		isReached := peer.Name() != old.Name() && slices.ContainsFunc(c.New.Members(), hasItsURL)
+		if isReached && !strings.Contains(rejections.String(), `"`+peer.ID().String()+`"`) {
+			return false
+		}
+	}
+	return rejections.Len() > 0
 }
 
 // pollOldMember records whether the old member serves a read or reports a leader. A fenced member does neither.

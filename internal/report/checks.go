@@ -86,6 +86,7 @@ func eventLabel(name string) string {
 		"asking-kubernetes":   "starting kube-apiserver",
 		"kubernetes-answered": "objects read",
 		"own-check":           "your check started",
+		"own-code-done":       "your code finished",
 		"scenario-step":       "step",
 		"app-step":            "application step",
 		"healed":              "fault reverted",

@@ -102,7 +102,7 @@ func (r Report) checkLines() []string {
 	}
 	names := map[string][]string{}
 	for _, row := range r.waived() {
-		if row.Reason == verify.QuorumKept.Text() { // it only repeats what the user has asked for
+		if row.Reason == verify.QuorumKept.Text() || row.Reason == verify.EtcdNotTested.Text() { // they only repeat what the user has asked for
 			continue
 		}
 		if names[row.Reason] == nil {

@@ -31,6 +31,9 @@ const (
 	CheckPermissions     Check = "permissions"
 	CheckProbes          Check = "probes"
 	CheckLogins          Check = "logins"
+	CheckLeaderlessWatch Check = "leaderless-watch"
+	CheckLeaseExpiry     Check = "lease-expiry"
+	CheckIdleRestart     Check = "idle-restart"
 	CheckVersion         Check = "version"
 	CheckRollout         Check = "rollout"
 	CheckCanary          Check = "canary"
@@ -72,7 +75,7 @@ type checkInfo struct {
 
 // checks returns the table of all checks, in the order in which the report lists their claims.
 func checks() []checkInfo {
-	return slices.Concat(dataChecks(), clusterChecks(), clientChecks(), operationChecks(), supplementaryChecks())
+	return slices.Concat(dataChecks(), clusterChecks(), clientChecks(), omissibleChecks(), operationChecks(), supplementaryChecks())
 }
 
 // dataChecks returns the checks of the outage, the backup and the recovered data.
@@ -247,6 +250,30 @@ func clientChecks() []checkInfo {
 			question:  "Does every member enforce the users' passwords?",
 			perMember: true,
 			partOf:    CheckClients,
+		},
+	}
+}
+
+// omissibleChecks returns the parts of other checks that run only if etcd is under test. They have a result only if they were left out.
+func omissibleChecks() []checkInfo {
+	return []checkInfo{
+		{
+			check:    CheckLeaderlessWatch,
+			name:     "watches without a leader",
+			question: "Does a member without a leader cancel the watches that require one?",
+			partOf:   CheckOutage,
+		},
+		{
+			check:    CheckLeaseExpiry,
+			name:     "lease expiry",
+			question: "Do locks and leases expire on time?",
+			partOf:   CheckClients,
+		},
+		{
+			check:    CheckIdleRestart,
+			name:     "idle restart",
+			question: "Does an idle member apply no write twice after a crash?",
+			partOf:   CheckCrashTest,
 		},
 	}
 }

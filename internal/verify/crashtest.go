@@ -91,6 +91,9 @@ func (v Verdict) With(after Afterwards) Verdict {
 		if r.Waiver == noSubjects {
 			claim.Text += "; not applicable: " + r.Subject
 		}
+		if r.Waiver == EtcdNotTested && !slices.Contains(v.Checks, r) {
+			v.Checks = append(slices.Clip(v.Checks), r)
+		}
 	}
 	switch after.Outcome {
 	case Damaged:

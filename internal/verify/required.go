@@ -34,6 +34,7 @@ const (
 	MemberUnavailable Waiver = "member-unavailable"
 	Learner           Waiver = "learner"
 	OldEtcd           Waiver = "old-etcd"
+	EtcdNotTested     Waiver = "etcd-not-tested"
 	NoReaders         Waiver = "no-readers"
 	NoCluster         Waiver = "no-cluster"
 	NotServed         Waiver = "not-served"
@@ -67,6 +68,7 @@ func (w Waiver) Text() string {
 		MemberUnavailable: "the member was unavailable when the snapshot was saved",
 		Learner:           "etcd does not serve a learner's hash",
 		OldEtcd:           "misbehaving clients can crash this etcd version",
+		EtcdNotTested:     "etcd itself is not under test; to include this check, specify a build with --etcd or Spec.Etcd",
 		NoReaders:         "the workload had no readers, or the program did not wait for them",
 		NoCluster:         "the test leaves no recovered cluster",
 		NotServed:         "this kube-apiserver does not serve some of the group's resources",

@@ -219,6 +219,9 @@ func (j *judge) results() (results []Result) {
 			results = append(results, q.results(func(subject string) observation { return j.findings.observe(q, subject) })...)
 		}
 	}
+	if j.ev.Outage.Exited {
+		results = append(results, Requirement{Check: CheckLeaderlessWatch, Waived: EtcdNotTested}.result("", observation{}))
+	}
 	return append(results, j.ev.Use.inapplicableResults()...)
 }
 

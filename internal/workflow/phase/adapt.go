@@ -15,6 +15,7 @@ import (
 // RequireChecksOf declares the checks that the given workflow must pass.
 func (d *Drill) RequireChecksOf(kind spec.Workflow) {
 	d.required = spec.Required(kind, d.spec, d.opts.Verify != nil)
+	d.policy.isWorkflow = true
 }
 
 // SetLargeBackup says whether the user's backup is large. See collect.Reader.Large.

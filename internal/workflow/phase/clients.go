@@ -46,8 +46,8 @@ func total(counts map[string]int64) (sum int64) {
 	return sum
 }
 
-// Misbehavior returns the configuration of the clients that misbehave, and whether they are used on the drill's original cluster.
-func (d *Drill) Misbehavior() (m load.Misbehavior, used bool) {
+// Misbehavior returns the configuration of the clients that misbehave, and whether the drill's original cluster can take them.
+func (d *Drill) Misbehavior() (m load.Misbehavior, suits bool) {
 	m.Limited = d.limited
 	// The contents of a configuration file are unknown, so --config-file counts as changing the limits.
 	m.DefaultLimits = !slices.ContainsFunc(slices.Concat(d.opts.EtcdArgs, d.spec.EtcdArgs(), d.stepFlags()), func(arg string) bool {
@@ -65,8 +65,12 @@ func (d *Drill) Misbehavior() (m load.Misbehavior, used bool) {
 // PrepareMisbehavior creates the user of the clients that misbehave, and checks how the members treat them during an alarm. If the drill
 // has no such clients, it waives their checks and returns false.
 func (d *Drill) PrepareMisbehavior(ctx context.Context, cluster *harness.Cluster, observer *load.Observer) (used bool, _ error) {
-	misbehavior, used := d.Misbehavior()
-	if !used {
+	if !d.TestsEtcd() {
+		d.required = d.required.Waive(verify.EtcdNotTested, verify.CheckInvalidRequests, verify.CheckPermissions)
+		return false, nil
+	}
+	misbehavior, suits := d.Misbehavior()
+	if !suits {
 		d.required = d.required.Waive(verify.OldEtcd, verify.CheckInvalidRequests, verify.CheckPermissions)
 		return false, nil
 	}
@@ -95,14 +99,17 @@ func (d *Drill) checkOutOfSpace(ctx context.Context, cluster *harness.Cluster, o
 	return nil
 }
 
-// misbehavior is like Drill.Misbehavior, but never uses such clients on a user's backup, to which bugs in etcd are irrelevant.
+// misbehavior is like Drill.Misbehavior, but uses such clients only if etcd is under test, and never on a user's backup.
 func (c *crashTest) misbehavior() (m load.Misbehavior, used bool) {
 	m, used = c.Drill.Misbehavior()
-	return m, used && c.origin == GeneratedData
+	return m, used && c.origin == GeneratedData && !c.isShort
 }
 
 // probes returns the probes that run before the members are killed, while the workload is running, and those that run afterward.
 func (c *crashTest) probes() (underLoad, whileIdle []load.Probe) {
+	if c.isShort {
+		return []load.Probe{load.Compaction()}, nil
+	}
 	whileIdle = []load.Probe{load.HeldLeasesAfterRestart(), load.Leases()}
 	misbehavior, misbehaves := c.misbehavior()
 	if !misbehaves {

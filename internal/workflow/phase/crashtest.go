@@ -42,6 +42,9 @@ type crashTest struct {
 	origin   dataOrigin
 	observer load.Observer
 	workload *Load
+
+	isShort     bool // etcd is not under test, so nothing waits for a lease to expire and no client misbehaves
+	killsIfIdle bool // see killWhileIdle
 }
 
 // RunCrashTest runs the crash test if the verdict is intact so far, and updates the verdict. The test modifies the cluster, so it must come
@@ -54,7 +57,7 @@ func (s *State) RunCrashTest(ctx context.Context, origin dataOrigin) error {
 	if err := d.events.Emit(artifacts.EventUsing, ""); err != nil {
 		return err
 	}
-	test, err := newCrashTest(d, s.Recovery.Restored.Cluster, origin)
+	test, err := newCrashTest(d, s.Recovery, origin)
 	if err != nil {
 		return fmt.Errorf("crash test: %w", err)
 	}
@@ -76,7 +79,7 @@ func (s *State) RunCrashTest(ctx context.Context, origin dataOrigin) error {
 }
 
 // newCrashTest returns a crash test with a drill of its own, which shares the parent's run and site.
-func newCrashTest(parent *Drill, cluster *harness.Cluster, origin dataOrigin) (*crashTest, error) {
+func newCrashTest(parent *Drill, r Recovery, origin dataOrigin) (*crashTest, error) {
 	d, err := parent.openChild(parent.folder.CrashTest(), nil) // the parent's events describe the progress
 	if err != nil {
 		return nil, err
@@ -104,11 +107,22 @@ func newCrashTest(parent *Drill, cluster *harness.Cluster, origin dataOrigin) (*
 	if d.root.User != "" {
 		d.required = d.required.With(verify.CheckLogins)
 	}
-	return &crashTest{
+	c := &crashTest{
 		State:   State{Drill: d},
-		cluster: cluster,
+		cluster: r.Restored.Cluster,
 		origin:  origin,
-	}, nil
+		isShort: origin == GeneratedData && !parent.TestsEtcd(),
+	}
+	// The user's code can leave a consistent index from which a member applies an entry twice. A user's backup has no such code.
+	c.killsIfIdle = origin == GeneratedData && (!c.isShort || r.Own != nil && r.Own.Restore != "")
+	if c.isShort {
+		omitted := []verify.Check{verify.CheckInvalidRequests, verify.CheckLeaseExpiry}
+		if !c.killsIfIdle {
+			omitted = append(omitted, verify.CheckIdleRestart)
+		}
+		d.required = d.required.With(omitted...).Waive(verify.EtcdNotTested, omitted...)
+	}
+	return c, nil
 }
 
 // run executes the crash test and sets its verdict.
@@ -152,7 +166,7 @@ func (c *crashTest) run(ctx context.Context) (err error) {
 	if err := c.workload.Running.StopWriting(ctx); err != nil {
 		return err
 	}
-	afterRestart, err := c.probe(ctx, whileIdle...)
+	afterRestart, err := c.probe(ctx, whileIdle...) // this also checks the logins
 	if err != nil {
 		return err
 	}
@@ -175,7 +189,7 @@ func (c *crashTest) finish(ctx context.Context, healed Healed) (err error) {
 	if healed.Canary, err = c.awaitServing(ctx); err != nil {
 		return err
 	}
-	if c.origin == GeneratedData { // this step looks for a bug in etcd, which is irrelevant to a user's backup
+	if c.killsIfIdle {
 		if err := c.killWhileIdle(ctx, healed.Canary); err != nil {
 			return err
 		}
@@ -245,8 +259,10 @@ func (c *crashTest) exercise(ctx context.Context, probes []load.Probe) (*verify.
 	}
 	c.workload.waitForReaders(ctx)
 	c.workload.Running.WaitForWatches(ctx)
-	killLockHolder := c.workload.Running.Hold(ctx)
-	killLockHolder() // leave an abandoned lock behind
+	if !c.isShort {
+		killLockHolder := c.workload.Running.Hold(ctx)
+		killLockHolder() // leave an abandoned lock behind
+	}
 	return result, nil
 }
 

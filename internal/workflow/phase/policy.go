@@ -24,6 +24,8 @@ type policy struct {
 	noReaders bool
 	// ownWorkload is set if the user's application replaces the workload. The first write after a recovery then changes no key.
 	ownWorkload bool
+	// isWorkflow is set unless the user's program calls the phases.
+	isWorkflow bool
 	// advisesFlags is set if the steps of a test come through the command, whose errors must name flags instead of Go fields and methods.
 	advisesFlags bool
 }

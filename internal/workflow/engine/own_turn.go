@@ -1,0 +1,29 @@
+package engine
+
+import (
+	"context"
+	"slices"
+
+	"github.com/etcd-drill/etcd-drill/internal/artifacts"
+	"github.com/etcd-drill/etcd-drill/internal/scenario"
+	"github.com/etcd-drill/etcd-drill/internal/spec"
+)
+
+// The user's commands may use fixed ports and files, so they see one scenario at a time. This file announces when the next one may start.
+
+// mayRunCommands reports whether one of the steps can call the user's backup or restore command.
+func mayRunCommands(steps []scenario.Step) bool {
+	return slices.ContainsFunc(steps, func(step scenario.Step) bool {
+		return step.Verb == scenario.Backup || step.Verb == scenario.Recover || step.Restores() || step.IsMistake()
+	})
+}
+
+// endTurn logs EventOwnCodeDone if no later step runs the user's commands, and if those have left no process. Call it when the current
+// step no longer needs the commands or their files.
+func (e *engine) endTurn(ctx context.Context) error {
+	if !e.isLastTurn || !spec.HasOwnCommands(e.drill.Spec()) || e.drill.ScriptHost().HasProcesses(ctx) {
+		return nil
+	}
+	e.isLastTurn = false
+	return e.drill.Events().Emit(artifacts.EventOwnCodeDone, "")
+}
