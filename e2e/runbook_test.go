@@ -48,7 +48,8 @@ var _ = Describe("the generated restore commands", Label("cli", "etcd"), func() 
 		Entry("runbook", Label("smoke", "command:runbook"), func(u user, _ *invocation) string {
 			skipUnlessLinux() // the script is for etcd's hosts, and uses flock
 			peer := "http://" + must(loopback.FreeAddress(context.Background()))
-			p := u.call("runbook", "backup.db", "--for", "plain", "--member", "a="+peer, "--data-dir", "restored/")
+			p := u.call("runbook", "backup.db", "--for", "plain", "--member", "a="+peer, "--data-dir", "restored/",
+				"--bump-revision", "1000000000")
 			Expect(p.Wait(specTimeout)).To(gexec.Exit(0))
 			return string(p.Out.Contents())
 		}),

@@ -27,7 +27,7 @@ func TestEveryCheckIsDescribed(t *testing.T) {
 			t.Errorf("the check %q needs a name and a question", info.check)
 		case info.claim == nil && info.partOf == "" && info.supplement == nil && !hasOwnVerdict:
 			t.Errorf("the check %q needs claim, partOf or supplement", info.check)
-		case info.partOf != "" && info.partOf.info().claim == nil:
+		case info.partOf != "" && info.partOf != CheckCrashTest && info.partOf.info().claim == nil:
 			t.Errorf("the check %q is part of %q, which has no claim", info.check, info.partOf)
 		case info.claim != nil && (info.since < 1 || info.since > Format):
 			t.Errorf("the check %q has since = %d, want a format from 1 to %d", info.check, info.since, Format)

@@ -220,7 +220,8 @@ func (j *judge) results() (results []Result) {
 		}
 	}
 	if j.ev.Outage.Exited {
-		results = append(results, Requirement{Check: CheckLeaderlessWatch, Waived: EtcdNotTested}.result("", observation{}))
+		omitted := Required{}.With(CheckLeaderlessWatch).Waive(EtcdNotTested, CheckLeaderlessWatch)
+		results = append(results, omitted[0].result("", observation{}))
 	}
 	return append(results, j.ev.Use.inapplicableResults()...)
 }

@@ -116,11 +116,11 @@ func newCrashTest(parent *Drill, r Recovery, origin dataOrigin) (*crashTest, err
 	// The user's code can leave a consistent index from which a member applies an entry twice. A user's backup has no such code.
 	c.killsIfIdle = origin == GeneratedData && (!c.isShort || r.Own != nil && r.Own.Restore != "")
 	if c.isShort {
-		omitted := []verify.Check{verify.CheckInvalidRequests, verify.CheckLeaseExpiry}
-		if !c.killsIfIdle {
-			omitted = append(omitted, verify.CheckIdleRestart)
-		}
-		d.required = d.required.With(omitted...).Waive(verify.EtcdNotTested, omitted...)
+		d.required = d.required.With(verify.CheckInvalidRequests, verify.CheckLeaseExpiry).
+			Waive(verify.EtcdNotTested, verify.CheckInvalidRequests, verify.CheckLeaseExpiry)
+	}
+	if c.isShort && !c.killsIfIdle {
+		d.required = d.required.With(verify.CheckIdleRestart).Waive(verify.EtcdNotTested, verify.CheckIdleRestart)
 	}
 	return c, nil
 }
