@@ -37,7 +37,8 @@ func TestAReadDoesNotProveACommittedWrite(t *testing.T) {
 		go func() { _ = server.Serve(listener) }() // returns on Stop
 		t.Cleanup(server.Stop)
 		started := harness.Started{Seat: harness.Seat{Name: "m1"}, Endpoint: harness.Endpoint{Client: "http://" + listener.Addr().String()}}
-		proof, err := ObserveQuorum(t.Context(), Scene{Cluster: harness.Attach(1, []harness.Started{started}, harness.Access{})}, []string{"m1"}, nil)
+		scene := Scene{Cluster: harness.Attach(1, []harness.Started{started}, harness.Access{})}
+		proof, err := ObserveQuorum(t.Context(), scene, []string{"m1"}, nil)
 		if err != nil || proof.Lost || proof.Committed != want {
 			t.Errorf("writes end with %v: got %+v, %v; want a committed write: %t", writeErr, proof, err, want)
 		}

@@ -44,7 +44,8 @@ func wrongType(matcher, expected string, actual any) error {
 
 // refusePolling returns the error of a matcher that would repeat a stored result while Gomega polls it.
 func refusePolling(matcher, next string) error {
-	return gomega.StopTrying(message{problem: matcher + " cannot be polled, because it would only repeat a stored result.", next: next}.String())
+	refusal := message{problem: matcher + " cannot be polled, because it would only repeat a stored result.", next: next}
+	return gomega.StopTrying(refusal.String())
 }
 
 // isPolled reports whether Eventually or Consistently is calling, directly or through a function or a matcher of the test.

@@ -14,9 +14,9 @@ import (
 )
 
 // remedyStart matches a sentence or a clause that starts with an instruction and follows a different one.
-var remedyStart = regexp.MustCompile(`[.;]\s+(?i:add|call|cancel|check|choose|copy|delete|download|extract|fix|free|give|heal|install|keep|` +
-	`leave|list|log in|lower|make|move|omit|pass|put|raise|remove|rename|repeat|replace|restart|restore|run|save|select|set|specify|start|` +
-	`stop|take|try|undo|upgrade|use|wait|to \w+ [^.]*,) `)
+var remedyStart = regexp.MustCompile(`[.;]\s+(?i:add|call|cancel|check|choose|copy|delete|download|extract|fix|free|give|heal|install|` +
+	`keep|leave|list|log in|lower|make|move|omit|pass|put|raise|remove|rename|repeat|replace|restart|restore|run|save|select|set|specify|` +
+	`start|stop|take|try|undo|upgrade|use|wait|to \w+ [^.]*,) `)
 
 // TestRemediesAreMarked enforces problem.Next. A remedy in an error's text would be shown as part of the problem.
 func TestRemediesAreMarked(t *testing.T) {

@@ -10,7 +10,6 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/internal/load/loadtest"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
@@ -32,10 +31,7 @@ func (b *laggingLeaseClient) KeepAliveOnce(ctx context.Context, id clientv3.Leas
 
 func TestHeldProbeAfterRestart(t *testing.T) {
 	m := loadtest.StartMember(t)
-	workload := &Load{
-		options:  Options{Ledger: newMemLedger(), Targets: []Target{m}, Access: harness.Access{}, DigestKey: digestKey()}.withDefaults(),
-		recorder: NewRecorder(digestKey(), nil),
-	}
+	workload := idleLoad(m)
 	workload.Hold(t.Context())()
 	m.Kill(t)
 	m.Start(t)
@@ -82,10 +78,8 @@ func (l *flakyLedger) Append(entry ledger.Entry) error {
 
 func TestHoldReplacesIncompleteLock(t *testing.T) {
 	m := loadtest.StartMember(t)
-	workload := &Load{
-		options:  Options{Ledger: &flakyLedger{Ledger: newMemLedger()}, Targets: []Target{m}, DigestKey: digestKey()}.withDefaults(),
-		recorder: NewRecorder(digestKey(), nil),
-	}
+	workload := idleLoad(m)
+	workload.options.Ledger = &flakyLedger{Ledger: newMemLedger()}
 	defer workload.Hold(t.Context())()
 	client := m.Dial(t)
 	check(t, await.Until(t.Context(), await.Condition{Name: "a complete lock", Timeout: 30 * time.Second}, func(ctx context.Context) error {

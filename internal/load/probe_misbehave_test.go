@@ -17,7 +17,7 @@ import (
 // idleLoad returns a Load that has no workers and can run probes.
 func idleLoad(m *loadtest.Member) *Load {
 	options := Options{Ledger: newMemLedger(), Targets: []Target{m}, DigestKey: digestKey()}.withDefaults()
-	return &Load{options: options, recorder: NewRecorder(digestKey(), nil)}
+	return &Load{options: options, roster: newRoster(options.Targets), recorder: NewRecorder(digestKey(), nil)}
 }
 
 func TestTimeoutDoesNotHideAnAcceptedRequest(t *testing.T) {

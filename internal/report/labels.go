@@ -8,7 +8,7 @@ import (
 )
 
 // LabelFacts returns the user's labels for display, sorted by key.
-func LabelFacts(labels map[string]string) (facts []fact) {
+func LabelFacts(labels map[string]string) (facts []Fact) {
 	for _, key := range slices.Sorted(maps.Keys(labels)) {
 		facts = append(facts, fact{Label: key, Value: strings.Map(plainRune, labels[key])})
 	}

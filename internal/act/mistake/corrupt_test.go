@@ -54,7 +54,8 @@ func TestCorruptionReachesTheLargestFileUnderEachOfItsNames(t *testing.T) {
 	)
 	backup, copyErr := CopyBackup(t.Context(), store, filepath.Join(dir, "copy"))
 	corrupt := filepath.Join(dir, "corrupt")
-	if err := errors.Join(err, copyErr, backup.CopyTo(t.Context(), corrupt, Truncate), os.Remove(filepath.Join(corrupt, "empty"))); err != nil {
+	err = errors.Join(err, copyErr, backup.CopyTo(t.Context(), corrupt, Truncate), os.Remove(filepath.Join(corrupt, "empty")))
+	if err != nil {
 		t.Fatal(err)
 	}
 	if backup.Largest != "full.tar" {

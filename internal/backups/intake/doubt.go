@@ -135,7 +135,8 @@ func (s selection) checkWAL(b *Backup, layout memberfiles.Layout, source recover
 
 // ReplayAdvice returns the remedy for ErrWritesInWAL. Its arguments are quoted for a shell.
 func ReplayAdvice(inputs, database string) string {
-	return "Run `etcd-drill replay " + inputs + " --save recovered.db`, and restore that file. To lose these writes instead, specify " + database
+	return "Run `etcd-drill replay " + inputs + " --save recovered.db`, and restore that file. " +
+		"To lose these writes instead, specify " + database
 }
 
 // lostWrites describes what a WAL has in addition to a backup, or returns "". isOwn is set if the backup is the database next to it.

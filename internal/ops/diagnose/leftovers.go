@@ -149,7 +149,8 @@ func (c cluster) requireRealMembers(e effect) []Step {
 	if c.canRemoveLeftovers() {
 		return []Step{c.removeLeftovers(), c.again()}
 	}
-	return []Step{{Text: fmt.Sprintf("This cluster accepts no new member while its list has a leftover member. Stop the clients, save a snapshot, "+
+	return []Step{{Text: fmt.Sprintf("This cluster accepts no new member while its list has a leftover member. "+
+		"Stop the clients, save a snapshot, "+
 		"and stop etcd on every host. Then restore the snapshot with `%s restore FILE --member %s`.",
 		c.Program, shell.Quote(c.memberList(c.restorable())))}}
 }

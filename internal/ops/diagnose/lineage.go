@@ -113,7 +113,8 @@ func findIn(ctx context.Context, kv clientv3.KV, s sample, hasQuorum bool) (Line
 	case err != nil:
 		return Lineage{}, err
 	case s.revision > current.Header.Revision && hasQuorum:
-		return Lineage{Lack: fmt.Sprintf("it has reached revision %d, but the members with quorum only %d", s.revision, current.Header.Revision)}, nil
+		lack := fmt.Sprintf("it has reached revision %d, but the members with quorum only %d", s.revision, current.Header.Revision)
+		return Lineage{Lack: lack}, nil
 	case s.revision > current.Header.Revision:
 		return Lineage{}, nil
 	}

@@ -10,7 +10,8 @@ import (
 func TestConfigured(t *testing.T) {
 	const environment = "Environment=ETCD_NAME=a ETCD_ENABLE_V2=true ETCD_CORS= ETCD_OPTS=--debug ETCD_UNSUPPORTED_ARCH=arm LANG=C"
 	files := map[string]string{
-		"/etc/etcd.yml": "name: a\nproxy: 'off'\ncors:\nexperimental-snapshot-catch-up-entries: 1\nclient-transport-security: {auto-tls: false}\n",
+		"/etc/etcd.yml": "name: a\nproxy: 'off'\ncors:\nexperimental-snapshot-catch-up-entries: 1\n" +
+			"client-transport-security: {auto-tls: false}\n",
 	}
 	for name, test := range map[string]struct{ command, flags, others, unseen string }{
 		"variables": {command: "/usr/bin/etcd $ETCD_OPTS", flags: "debug=true", others: "enable-v2 name"},

@@ -111,7 +111,11 @@ func TestRefusals(t *testing.T) {
 			arrange: func(s *situation) { s.local.live.RestorePoint = 101; s.unattended = true },
 			want:    ErrUnrelatedData,
 		},
-		"a rollback with --yes":         {arrange: func(s *situation) { s.local.live.RestorePoint = 101; s.unattended = true; s.localContinues = true }},
+		"a rollback with --yes": {arrange: func(s *situation) {
+			s.local.live.RestorePoint = 101
+			s.unattended = true
+			s.localContinues = true
+		}},
 		"an undone plan that never ran": {arrange: func(s *situation) { s.record(datadir.Undo, s.database(noQuorum)) }},
 		"an undone plan that ran": {
 			arrange: func(s *situation) { s.record(datadir.Undo, s.database(0)) },
