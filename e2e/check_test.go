@@ -148,7 +148,7 @@ var _ = Describe("check", Label("cli", "etcd"), func() {
 
 	It("gives no verdict on a backup that was truncated in a pipe", func(ctx SpecContext) {
 		u.stdin = bytes.NewReader(good[:100_000])
-		u.run("check", "-").expectRejected(ctx, 2, "standard input: "+recovery.ErrEndedEarly.Error())
+		u.run("check", "-").expectRejected(ctx, 2, recovery.ErrEndedEarly.Error()+`\s+file: standard input`)
 	})
 })
 

@@ -166,7 +166,7 @@ var _ = Describe("a member that was killed before etcd first wrote to its databa
 			p := processUser().call(command, killed)
 			p.expectExit(ctx, 2)
 			output := string(p.Out.Contents()) + string(p.Err.Contents())
-			Expect(output).To(MatchRegexp(`would lose 3 writes .*WAL`))
+			Expect(output).To(MatchRegexp(`would lose 3 writes .*WAL|only in the WAL.*: 3 write requests`))
 		}
 	})
 })

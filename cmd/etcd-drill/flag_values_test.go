@@ -56,7 +56,11 @@ func TestOverriddenFlagsCauseAWarning(t *testing.T) {
 		"observe URL --rto 1m -- test --rto 2m":        "",
 		"etcdctl get a -w json -w simple":              "",
 	} {
-		got := strings.Join(overriddenFlagWarnings(scanCommandLine(newRoot(), strings.Fields(line))), "\n")
+		warnings, err := overriddenFlags(scanCommandLine(newRoot(), strings.Fields(line)))
+		got := strings.Join(warnings, "\n")
+		if err != nil {
+			got = err.Error()
+		}
 		if !strings.HasSuffix(got, want) || (got == "") != (want == "") {
 			t.Errorf("%s: got %q, want a warning that ends with %q", line, got, want)
 		}

@@ -73,7 +73,7 @@ func flagTopics(command string) []flagTopic {
 	}
 	return append(own[command], []flagTopic{
 		{title: "Disaster", flags: "fault lose scenario within during survivors disaster history"},
-		{title: "Targets", flags: "rto max-slowdown rpo max-lost canary-max-age"},
+		{title: "Targets", flags: "rto max-slowdown rpo max-lost canary-max-age known"},
 		{title: "Test cluster", flags: "members etcd runtime tls auth separate-wal cluster-token etcd-flag"},
 		{title: "Recovery", flags: "recovery runbook " + flagsOfOwnCode + " restore-members bump-revision interrupt interrupt-at old-data"},
 		{title: "Workload", flags: "load keys value-size workers"},
@@ -81,7 +81,7 @@ func flagTopics(command string) []flagTopic {
 		{title: "Additional checks", flags: "verify verify-timeout"},
 		{title: "Kubernetes API server", flags: "kubernetes kube-apiserver encryption-provider-config etcd-prefix"},
 		{title: "Connection to a running cluster", flags: "local manifest-dir config-file cacert cert key user rate"},
-		{title: "Bug hunting", flags: "duration profile known keep-going shrink shard"},
+		{title: "Bug hunting", flags: "duration profile keep-going shrink shard"},
 		{title: "Execution", flags: "dry-run count seed timeout"},
 		{title: "Kubernetes runtime", flags: "kubeconfig context namespace storage-class volume-size pod-template lose-node-command"},
 		{title: "Output", flags: "write-out quiet out label output plot metrics metrics-name keep"},

@@ -15,26 +15,21 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/hunt/explore"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
-	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
 	"github.com/etcd-drill/etcd-drill/internal/sys/filetree"
-	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
 // huntFlags holds the flags that say what --duration, a sweep and --scenario do with a failure.
 type huntFlags struct {
-	known     string
 	keepGoing bool
 	shrink    time.Duration
 }
 
 func (h *huntFlags) add(flags *pflag.FlagSet) {
-	flags.StringVar(&h.known, "known", "",
-		"file of known findings, which do not stop or fail the run. Requires --duration, --interrupt or --scenario")
 	flags.BoolVar(&h.keepGoing, "keep-going", false, "continue after a failure, and group equal findings. Requires --duration")
 	durationVar(flags, &h.shrink, "shrink", 0,
 		"look for the shortest reproduction of each finding, for up to 10m or the given time. Requires --duration, --interrupt or --scenario")
 	flags.Lookup("shrink").NoOptDefVal = "10m"
-	markAdvanced(flags, "known", "keep-going", "shrink")
+	markAdvanced(flags, "keep-going", "shrink")
 }
 
 // newHunt validates the flags and reads the --known file.
@@ -44,16 +39,13 @@ func (h *huntFlags) newHunt(flags *pflag.FlagSet) (*hunt.Hunt, error) {
 			return nil, err
 		}
 	}
-	if !flags.Changed("known") {
-		return hunt.New(nil), nil
-	}
-	text, err := bounded.ReadFile(h.known, bounded.Text)
+	text, err := readKnown(flags)
 	if err != nil {
-		return nil, usage(fmt.Errorf("read --known: %w", err))
+		return nil, err
 	}
-	entries, err := hunt.ParseKnown(text, func(name string) bool { return flags.Lookup(name) != nil })
+	entries, err := hunt.ParseKnown([]byte(text), func(name string) bool { return flags.Lookup(name) != nil })
 	if err != nil {
-		return nil, usage(fmt.Errorf("invalid --known %s: %w", shell.Path(h.known), err))
+		return nil, usage(fmt.Errorf("invalid --known: %w", err))
 	}
 	return hunt.New(entries), nil
 }

@@ -8,16 +8,28 @@ import (
 
 	"github.com/dustin/go-humanize/english"
 
+	"github.com/etcd-drill/etcd-drill/internal/sys/problem"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
-// overriddenFlagWarnings returns a warning for each flag whose last value replaces a different one.
-func overriddenFlagWarnings(line commandLine) (warnings []string) {
+// flagsOfTests name a test or a target. A result would seem to cover a value that a later one has replaced.
+const flagsOfTests = flagsOfTargets + " " + flagsOfOwnCode + " canary canary-max-age max-slowdown scenario runbook verify app disaster " +
+	"fault lose recovery during history interrupt interrupt-at etcd profile against restored known sizes"
+
+// overriddenFlags returns a warning for each flag whose last value replaces a different one, or an error for one of flagsOfTests.
+func overriddenFlags(line commandLine) (warnings []string, _ error) {
 	for _, name := range slices.Sorted(maps.Keys(line.values)) {
 		values := line.values[name]
 		last := values[len(values)-1]
 		if !slices.ContainsFunc(values[:len(values)-1], func(earlier string) bool { return line.overrides(name, earlier, last) }) {
 			continue
+		}
+		if slices.Contains(flagNames(flagsOfTests), name) {
+			err := fmt.Errorf("--%s was specified %s, but only one value can apply", name, english.Plural(len(values), "time", ""))
+			if isListFlag(line.cmd, name) {
+				return nil, usage(problem.Next(err, "To combine the values, use `%s`", flagWithValue(name, strings.Join(values, ","))))
+			}
+			return nil, usage(problem.Next(err, "Specify it once, and run the command again for the other value"))
 		}
 		used := flagWithValue(name, last)
 		if name == "user" || strings.Contains(last, "@") { // the value may contain a password
@@ -29,7 +41,7 @@ func overriddenFlagWarnings(line commandLine) (warnings []string) {
 		}
 		warnings = append(warnings, warning)
 	}
-	return warnings
+	return warnings, nil
 }
 
 // overrides reports whether a flag's later value cancels the effect of an earlier one. It does not if the flag collects its values, or if

@@ -16,6 +16,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/hunt/explore"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
+	"github.com/etcd-drill/etcd-drill/internal/sys/filetree"
+	"github.com/etcd-drill/etcd-drill/internal/sys/problem"
 )
 
 // scenarioBatch runs the scenario files of one shard.
@@ -40,11 +42,11 @@ func (b scenarioBatch) run(ctx context.Context) (err error) {
 	if details.Skipped, err = b.removeSkipped(ctx); err != nil {
 		return b.reportNotStarted(ctx, err)
 	}
-	reports, err := b.runAll(ctx, b.drills(ctx))
+	reports, err := b.runAll(ctx, b.withoutInapplicable(b.drills(ctx), details))
 	replays, shrinkErr := b.hunt.shrink(ctx, b.drillBatch)
 	err = errors.Join(err, shrinkErr)
 	b.console.pause()
-	if len(reports) == 0 && len(b.specs) > 0 {
+	if len(reports) == 0 && b.planned() > 0 {
 		return b.reportNotStarted(ctx, err)
 	}
 	if b.skip != nil {
@@ -53,6 +55,23 @@ func (b scenarioBatch) run(ctx context.Context) (err error) {
 	summary := report.NewSummary(reports, time.Since(start), b.findLeftovers(ctx, append(replays, reports...)))
 	return errors.Join(err, b.conclude(ctx, summary, details))
 }
+
+// withoutInapplicable moves the built-in files that turn out not to apply to the user's code to the skipped ones.
+func (b scenarioBatch) withoutInapplicable(drills iter.Seq[finishedDrill], details *report.ScenarioRun) iter.Seq[finishedDrill] {
+	return func(yield func(finishedDrill) bool) {
+		for f := range drills {
+			if b.skip != nil && errors.Is(f.err, spec.ErrInapplicable) && filetree.RemoveAll(f.report.Folder) == nil {
+				details.Skipped = append(details.Skipped, report.SkippedScenario{File: f.spec.ScenarioFile, Reason: problem.Of(f.err).Problem})
+				b.inapplicable++
+			} else if !yield(f) {
+				return
+			}
+		}
+	}
+}
+
+// planned returns the number of scenarios that were to run, without the skipped ones.
+func (b scenarioBatch) planned() int { return len(b.specs) - b.inapplicable }
 
 // conclude publishes and prints the summary, and returns the error for its result.
 func (b scenarioBatch) conclude(ctx context.Context, summary report.Summary, details *report.ScenarioRun) (err error) {
@@ -66,9 +85,9 @@ func (b scenarioBatch) conclude(ctx context.Context, summary report.Summary, det
 	switch {
 	case b.flags.json() || len(summary.Drills) == 0:
 	case b.flags.count > 1:
-		err = report.WriteCount(wrapped(os.Stdout), summary, len(b.specs))
+		err = report.WriteCount(wrapped(os.Stdout), summary, b.planned())
 	case len(b.flags.scenarioGoals) > 1:
-		err = report.WriteScenarios(wrapped(os.Stdout), summary, len(b.specs))
+		err = report.WriteScenarios(wrapped(os.Stdout), summary, b.planned())
 	}
 	err = errors.Join(err, printResult(b.flags.output, summary, report.WriteScenarioRun), b.writePage(summary))
 	return errors.Join(err, errorForResult(summary.Result()))
@@ -81,7 +100,7 @@ func (b scenarioBatch) writePage(summary report.Summary) error {
 		return nil
 	}
 	root := cmp.Or(b.flags.out, drillsDir)
-	if err := artifacts.WriteScenarioHistory(root, summary, len(b.specs)); err != nil {
+	if err := artifacts.WriteScenarioHistory(root, summary, b.planned()); err != nil {
 		return report.WriteLines(wrapped(os.Stderr), []string{"Warning: cannot write the HTML report: " + err.Error()})
 	}
 	if b.flags.json() {

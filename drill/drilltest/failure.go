@@ -91,3 +91,12 @@ func textOf(result drill.Report) string {
 	_ = report.WriteText(&text, result, report.Style{}) // a strings.Builder does not fail
 	return strings.TrimSpace(text.String())
 }
+
+// describedError is the message of a failure. A TB that intercepts Fatal can find the cause with errors.Is.
+type describedError struct {
+	text  string
+	cause error
+}
+
+func (e describedError) Error() string { return e.text }
+func (e describedError) Unwrap() error { return e.cause }

@@ -13,7 +13,7 @@ import (
 // Outcome is what etcd does with members that are started on the wrong data.
 type Outcome string
 
-// The outcomes. With Stuck, Split and Diverged, the report warns that etcd did not refuse the data.
+// The outcomes. With Stuck, Split and Diverged, the report notes that etcd did not refuse the data.
 const (
 	Refused  = Outcome(scenario.Refused)  // the member exits before it serves clients, or the others reject its cluster ID
 	Stuck    = Outcome(scenario.Stuck)    // it has had a leader, but accepts no write
@@ -87,8 +87,8 @@ func (c *Cluster) StartWrongly(m Mistake, want Outcome) (observed string) {
 	return observed
 }
 
-// RestoreCorrupt gives etcdutl, or the function of UseRestore, an intact, a truncated and a bit-flipped copy of the backup. It fails the
-// test unless only the first is accepted. It returns a line for each corrupt copy, and changes nothing in the cluster.
+// RestoreCorrupt gives etcdutl, or the function of UseRestore, a bit-flipped, a truncated and an intact copy of the backup. It fails the
+// test unless only the last is accepted. It returns a line for each corrupt copy, and changes nothing in the cluster.
 func (c *Cluster) RestoreCorrupt(backup recovery.Source) (observed string) {
 	c.t.Helper()
 	c.step("RestoreCorrupt", func(ctx context.Context) (err error) {

@@ -100,7 +100,7 @@ func newSession(t testing.TB) *session {
 func (s *session) must(do func(context.Context) error) {
 	s.t.Helper()
 	if err := s.call(do); err != nil {
-		s.t.Fatal(s.describe(err))
+		s.t.Fatal(describedError{text: s.describe(err), cause: err})
 	}
 }
 

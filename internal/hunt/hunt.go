@@ -135,6 +135,8 @@ func (h *Hunt) Add(r Rehearsal) (class Class, err error) {
 	}
 	if class == Known {
 		h.known = append(h.known, r.Number)
+		r.Report.KnownLinks = h.Result().LinksOf(r.Number)
+		err = artifacts.Folder(r.Report.Folder).WriteReport(r.Report) // junit.xml must agree with the exit code
 	}
 	for _, g := range h.groups {
 		if g.first.Number == r.Number {

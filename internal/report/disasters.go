@@ -29,8 +29,10 @@ func WriteDisasters(w io.Writer, s Summary, skipped []Skipped) error {
 		note := MistakeOf(r)
 		if r.lacksRestore() {
 			note = withoutRestore
+		} else if note == "" && r.fromBackup() && r.Spec.BumpRevision == 0 {
+			note = r.bumpText()
 		}
-		rows = append(rows, []string{r.Spec.Disaster, r.Result().label(), lost, duration, printable(note)})
+		rows = append(rows, []string{r.Spec.Disaster, r.shortLabel(), lost, duration, printable(note)})
 	}
 	for _, disaster := range skipped {
 		rows = append(rows, []string{disaster.Disaster, "not tested", "", "", printable(disaster.Reason)})
@@ -70,6 +72,7 @@ func MistakeOf(r Report) string {
 		{kind: verify.NotRestored, name: "nothing restored"},
 		{kind: verify.Foreign, name: "backup from a different cluster"},
 		{kind: verify.Twice},
+		{kind: verify.Rewound, name: "the second restore took the revision back"},
 		{kind: verify.StaleID, name: "same cluster ID as before"},
 		{kind: verify.Outdated, name: "writes made before the backup are missing"},
 		{kind: verify.BadRunbook},

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -55,11 +56,11 @@ func (h Hunt) isFirst(number int) bool {
 	return slices.ContainsFunc(h.Findings, func(f GroupedFinding) bool { return f.Rehearsals[0] == number })
 }
 
-// linksOf returns the links of the known findings that a rehearsal has matched.
-func (h Hunt) linksOf(number int) (links []string) {
+// LinksOf returns the link, or else the reason, of each of the known findings that a rehearsal has matched.
+func (h Hunt) LinksOf(number int) (links []string) {
 	for _, known := range h.Known {
-		if slices.Contains(known.Rehearsals, number) && !slices.Contains(links, known.Link) {
-			links = append(links, known.Link)
+		if link := cmp.Or(known.Link, known.Reason); slices.Contains(known.Rehearsals, number) && !slices.Contains(links, link) {
+			links = append(links, link)
 		}
 	}
 	return links

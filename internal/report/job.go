@@ -47,9 +47,9 @@ func (r Report) label() string {
 		return failedJobLabel
 	}
 	if r.lacksRestore() {
-		return Passed.label() + " " + withoutRestore
+		return r.shortLabel() + " " + withoutRestore
 	}
-	return r.Result().label()
+	return r.shortLabel()
 }
 
 // result returns the result of the job's steps other than the verification. The job may be nil.

@@ -34,13 +34,19 @@ func WriteCount(w io.Writer, s Summary, planned int) error {
 
 // countsText returns the number of drills with each result, for example "3 PASSED, 1 FAILED".
 func (s Summary) countsText() string {
-	text := fmt.Sprintf("%d PASSED", s.count(Passed)) + withoutRestoreSuffix(s.countWithoutRestore())
+	accepted := 0
+	for _, r := range s.Drills {
+		if r.hasPassedAsKnown() {
+			accepted++
+		}
+	}
+	text := fmt.Sprintf("%d PASSED", s.count(Passed)-accepted) + withoutRestoreSuffix(s.countWithoutRestore())
 	for _, result := range []Result{Failed, NoVerdict} {
 		if n := s.count(result); n > 0 {
 			text += fmt.Sprintf(", %d %s", n, result.label())
 		}
 	}
-	if n := len(s.hunt().KnownRehearsals); n > 0 {
+	if n := len(s.hunt().KnownRehearsals) + accepted; n > 0 {
 		text += fmt.Sprintf(", %d %s", n, labelKnown)
 	}
 	if n := len(s.skippedScenarios()); n > 0 {

@@ -101,8 +101,9 @@ func (r Report) checkLines() []string {
 		lines = append(lines, labelLines("Failed:", []string{namesOf(rows)})...)
 	}
 	names := map[string][]string{}
+	requested := []string{verify.QuorumKept.Text(), verify.EtcdNotTested.Text(), verify.AcceptedRisk.Text()} // by the user
 	for _, row := range r.waived() {
-		if row.Reason == verify.QuorumKept.Text() || row.Reason == verify.EtcdNotTested.Text() { // they only repeat what the user has asked for
+		if slices.Contains(requested, row.Reason) {
 			continue
 		}
 		if names[row.Reason] == nil {

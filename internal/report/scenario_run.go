@@ -38,7 +38,7 @@ func (s Summary) skippedScenarios() []SkippedScenario {
 // WriteKnown writes the result of the scenario with the given number, whose failures are all known findings.
 func WriteKnown(w io.Writer, r Report, number int, h Hunt) error {
 	lines := []string{labelKnown + "  " + r.scenarioName()}
-	for _, link := range h.linksOf(number) {
+	for _, link := range h.LinksOf(number) {
 		lines = append(lines, "  "+link)
 	}
 	return WriteLines(w, mapSlice(append(lines, "  Run directory: "+r.Folder, ""), printable))

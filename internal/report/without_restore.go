@@ -26,7 +26,7 @@ func (r Report) continued() bool {
 }
 
 // color returns the result in whose color the report's result is shown.
-func (r Report) color() Result { return colorOf(r.Result(), r.lacksRestore()) }
+func (r Report) color() Result { return colorOf(r.Result(), r.lacksRestore() || r.hasPassedAsKnown()) }
 
 func colorOf(result Result, lacksRestore bool) Result {
 	if lacksRestore {

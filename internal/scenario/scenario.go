@@ -58,21 +58,20 @@ type Step struct {
 	// During is the operation during which an Inject step strikes, or "". See Moments.
 	During string
 	// Target selects the members to act on: the source of a backup or a forced cluster, and the members of a restored cluster.
-	Target   Target
-	Backup   string         // the name of the backup to take or to restore
-	Method   recovery.Route // of a Recover step
-	Bump     uint64         // the revision bump of a restore
-	Writes   int64          // the number to wait for; 0 pauses the writers
-	Wait     time.Duration  // 0 waits for deltas
-	Expects  Expectation
-	When     string  // of a Compare step: compareLater, or "" to compare now
-	Call     string  // the argument with which an App step calls the application's script
-	Request  string  // see Requests
-	Tool     string  // of an Etcdutl step; see Tools
-	By       string  // of an Upgrade or a Downgrade step: byReplacement, or "" for in place. Of a Start step: see ByCopy.
-	Outcome  Outcome // that a Start step expects
-	Severity string  // of a RestoreCorrupt step: severityWarning, or "" if a miss is a failure
-	Etcd     string  // of a restore: OriginalEtcd, or "" for the last build
+	Target  Target
+	Backup  string         // the name of the backup to take or to restore
+	Method  recovery.Route // of a Recover step
+	Bump    uint64         // the revision bump of a restore
+	Writes  int64          // the number to wait for; 0 pauses the writers
+	Wait    time.Duration  // 0 waits for deltas
+	Expects Expectation
+	When    string  // of a Compare step: compareLater, or "" to compare now
+	Call    string  // the argument with which an App step calls the application's script
+	Request string  // see Requests
+	Tool    string  // of an Etcdutl step; see Tools
+	By      string  // of an Upgrade or a Downgrade step: byReplacement, or "" for in place. Of a Start step: see ByCopy.
+	Outcome Outcome // that a Start step expects
+	Etcd    string  // of a restore: OriginalEtcd, or "" for the last build
 	// EtcdFlags replace the flags that earlier Restart steps have set for the members, each as NAME=VALUE. Nil keeps them.
 	EtcdFlags []string
 	// Succession is set in the elementary steps of an Upgrade or a Downgrade by replacement.

@@ -3,6 +3,7 @@ package spec
 import (
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -19,6 +20,49 @@ func (s Spec) fileSettings() []scenario.Setting {
 	}
 	parsed, _ := ParseScenario(s) // Check reports the error
 	return parsed.Settings
+}
+
+// WithFileSettings returns a valid spec with the settings of its scenario in those fields that are at their defaults.
+func WithFileSettings(s Spec) Spec {
+	s, _ = s.withFileSettings() // Check reports the error
+	return s
+}
+
+func (s Spec) withFileSettings() (Spec, error) {
+	given := s
+	for _, setting := range s.fileSettings() {
+		for _, f := range fields() {
+			if f.flag != setting.Flag || f.isSet(&given) {
+				continue
+			}
+			if err := setField(f.in(&s), setting); err != nil {
+				err = fmt.Errorf("invalid %s %q: %w", setting.Flag, setting.Value, err)
+				return given, InScenarioFile(s, scenario.ErrorAt(setting.Line, err))
+			}
+		}
+	}
+	return s, nil
+}
+
+// setField stores a setting in its field. A setting that can be repeated is added to the field's list.
+func setField(field reflect.Value, setting scenario.Setting) error {
+	switch field.Kind() {
+	case reflect.Bool:
+		value, err := strconv.ParseBool(setting.Value)
+		field.SetBool(value)
+		return err
+	case reflect.Int:
+		value, err := quantity.ParseCount(setting.Value)
+		field.SetInt(int64(value))
+		return err
+	case reflect.Uint64:
+		value, err := strconv.ParseUint(setting.Value, 0, 64)
+		field.SetUint(value)
+		return err
+	default:
+		field.SetString(strings.TrimSpace(field.String() + " " + setting.Value))
+		return nil
+	}
 }
 
 // Goals returns the caller's targets, and those of the spec's scenario that the caller has not set.
@@ -70,8 +114,9 @@ func SetTarget(goals *report.Goals, s Spec, target scenario.Setting) error {
 	return goals.Check()
 }
 
-// settingWarnings describes the scenario's settings that differ from the spec, which decides the cluster and the workload.
+// settingWarnings describes the scenario's settings that the spec's own fields override.
 func (s Spec) settingWarnings() (warnings []string) {
+	s = WithFileSettings(s)
 	s.TLS = s.StartOptions().TLS
 	for _, setting := range s.fileSettings() {
 		for _, f := range fields() {

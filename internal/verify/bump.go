@@ -17,10 +17,13 @@ func (j *judge) checkBump() {
 // revision. etcd cancels a watch that starts below the compaction point, but not at it (server/storage/mvcc/watcher_group.go, chooseAll).
 func (j *judge) checkMonotonic(start int64) {
 	seen := j.index.maxRevision
+	if run := j.ev.Runbook; run != nil {
+		seen = max(seen, run.EarlierRevision)
+	}
 	const text = "the revision bump is too small: the old cluster acknowledged revision %d, but the restored members start at %d"
 	switch resumesAt := seen + 1; {
 	case resumesAt < start:
-	case j.ev.OwnCode != nil && j.ev.OwnCode.UnaskedBump:
+	case j.ev.OwnCode != nil && j.ev.OwnCode.UnaskedBump && !j.findings.rules.failsDefects:
 		j.findings.hazard(text, seen, start)
 	default:
 		j.findings.fail(CheckBump, Finding{Kind: Rewound, Revision: seen, Do: j.smallBumpRemedy()}, text, seen, start)
@@ -29,9 +32,9 @@ func (j *judge) checkMonotonic(start int64) {
 
 // smallBumpRemedy returns the next step for a bump that is too small.
 func (j *judge) smallBumpRemedy() string {
-	if j.ev.OwnCode != nil && j.ev.OwnCode.Restore != "" {
-		return "Bump the revision beyond every revision that clients have seen, including those since an earlier restore. A bump that is " +
-			"taken from the clock does that; see docs/own-recovery.md. Do not remove the bump."
+	if j.ev.OwnCode != nil && j.ev.OwnCode.Restore != "" || j.ev.Runbook != nil && j.ev.Runbook.EarlierRevision > 0 {
+		return "Take the bump from the clock, so that a second restore starts higher: --bump-revision $(($(date +%s) * 10000 - REVISION)), " +
+			"with the backup's revision, and the same value for every member. Do not remove the bump, because watches would miss changes."
 	}
 	return "Restore with a larger bump, which must exceed the number of revisions that clients have seen since the backup."
 }

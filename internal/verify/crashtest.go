@@ -75,6 +75,8 @@ func (v Verdict) With(after Afterwards) Verdict {
 	v.Findings = v.Findings[:min(len(v.Findings), MaxFindings)]
 	v.FindingCount += after.FindingCount
 	v.Hazards = slices.Concat(v.Hazards, after.Hazards)
+	v.Known = withKnown(v.Known, after.Known...)
+	v.Notes = slices.Concat(v.Notes, after.Notes)
 	if v.Outcome != Damaged {
 		v.Explanation = after.Explanation.during("in the crash test after the recovery")
 		if v.Explanation.Is(ConditionLostWrites) { // v.Loss counts only what the recovery has lost

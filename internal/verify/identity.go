@@ -6,6 +6,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 )
 
+const useNewToken = "Use a new cluster token for each restore, and the same one for all of its members."
+
 // HasOneOf reports whether exactly one of the given member IDs belongs to an old member.
 func (id Identity) HasOneOf(members []identity.MemberID) bool {
 	old := slices.DeleteFunc(slices.Clone(members), func(m identity.MemberID) bool { return !slices.Contains(id.OldMembers, m) })
@@ -24,8 +26,13 @@ func (j *judge) checkIdentity() {
 	if len(j.ev.Restored) == 0 {
 		j.findings.skip(CheckIdentity, Finding{Kind: NoEvidence}, "no member of the recovered cluster reported its IDs")
 	}
-	if id.Rejoined && len(id.OldMembers) > 1 {
-		j.findings.hazard("one member was restored with its old ID. Delete the other members' old data before you start those members")
+	if id.Rejoined && len(id.OldMembers) > 1 && !id.HadNoPeer {
+		j.findings.defect(CheckIdentity, Finding{Kind: StaleID, Do: useNewToken},
+			"one member was restored with its old ID, so an old member could join")
+	}
+	if o := j.ev.OwnCode; j.reusesID() && !o.HadNoPeer {
+		f := o.ReusedIDFinding()
+		j.findings.defect(CheckIdentity, f, "%s", f.Text)
 	}
 	nameByID := make(map[identity.MemberID]string)
 	for _, m := range j.ev.Restored {

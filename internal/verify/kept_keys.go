@@ -97,7 +97,7 @@ func (j *judge) checkKeysKept() {
 		}
 	}
 	if incomplete.Uncompared > 0 {
-		j.findings.hazard("revision %d has been compacted, so %s that changed or disappeared since then could not be compared",
+		j.findings.note("revision %d has been compacted, so %s that changed or disappeared since then could not be compared",
 			incomplete.Revision, plural(incomplete.Uncompared, "key"))
 	}
 }

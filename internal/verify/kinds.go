@@ -42,6 +42,13 @@ const (
 	NotRestored Kind = "not-restored"     // after an external restore, a member starts below R
 )
 
+// The kinds of findings about the user's backup and restore code that leave the keys intact.
+const (
+	AcceptsCorrupt Kind = "accepts-corrupt" // the restore reported success for a corrupt backup
+	LostLeases     Kind = "lost-leases"     // the restore dropped or replaced leases
+	LostUsers      Kind = "lost-users"      // the restore dropped or changed users or roles
+)
+
 // The kinds of findings about an external recovery as a whole.
 const (
 	TooFewMembers Kind = "too-few-members" // the recovered cluster has fewer voting members than expected
@@ -145,6 +152,9 @@ func rankedKinds() []kindInfo {
 func unrankedKinds() []kindInfo {
 	return []kindInfo{
 		{Outdated, "outdated snapshot"},
+		{AcceptsCorrupt, "corrupt backup accepted"},
+		{LostLeases, "leases lost"},
+		{LostUsers, "users or roles lost"},
 		{Obstacle, "upgrade would fail"},
 		{BadTool, "broken backup tool"},
 		{WrongHash, "wrong checksum"},

@@ -13,7 +13,7 @@ const slowElection = 30 * time.Second
 // checkLeader warns if the restored cluster took unusually long to elect a leader.
 func (j *judge) checkLeader() {
 	if took := j.ev.Leaderless; took > election.Allow(slowElection, j.ev.ElectionTimeout) {
-		j.findings.hazard("the restored cluster had no leader for %s after it started. An election usually takes less than %s",
+		j.findings.note("the restored cluster had no leader for %s after it started. An election usually takes less than %s",
 			took.Round(time.Second), election.Allow(10*time.Second, j.ev.ElectionTimeout))
 	}
 }

@@ -9,8 +9,7 @@ import (
 )
 
 // checkOriginState compares the leases, users and roles that were restored from the user's backup with the old cluster's. The members
-// have already been compared with m. A logical backup may contain only keys and values, so a difference is a hazard rather than a failure.
-// It returns what was not restored or could not be compared.
+// have already been compared with m. It returns what was not restored or could not be compared.
 func (j *judge) checkOriginState(m Member) (gaps []string, err error) {
 	j.stateCounts.leases = 0 // so far, they were only compared between the members
 	j.stateCounts.keys = 0
@@ -24,7 +23,8 @@ func (j *judge) checkOriginState(m Member) (gaps []string, err error) {
 	}
 	if users, roles := countAuthDifferences(*j.ev.Origin.OldAuth, m.State.Auth); users+roles > 0 {
 		gap := fmt.Sprintf("the restored cluster differs from the old cluster in %s and %s", plural(users, "user"), plural(roles, "role"))
-		j.findings.hazard("%s. Back up users and roles as well, for example with `etcdctl snapshot save`", gap)
+		const remedy = "Back up users and roles as well, for example with `etcdctl snapshot save`."
+		j.findings.defect(CheckState, Finding{Kind: LostUsers, Do: remedy}, "%s", gap)
 		gaps = append(gaps, gap)
 	}
 	return gaps, nil
@@ -102,12 +102,14 @@ func (j *judge) checkOriginLeases(m Member) (gaps []string, err error) {
 	j.stateCounts.keys = kept.keys
 	if dropped.keys > 0 {
 		gap := fmt.Sprintf("the restore dropped %s, so %s will never expire", plural(dropped.leases, "lease"), plural(dropped.keys, "key"))
-		j.findings.hazard("%s. Back up leases as well, for example with `etcdctl snapshot save`", gap)
+		const remedy = "Back up leases as well, for example with `etcdctl snapshot save`."
+		j.findings.defect(CheckState, Finding{Kind: LostLeases, Do: remedy}, "%s", gap)
 		gaps = append(gaps, gap)
 	}
 	if replaced.keys > 0 {
 		gap := "the restore changed the ID or the TTL of " + plural(replaced.leases, "lease")
-		j.findings.hazard("%s. Clients that hold such a lease may be unable to renew it", gap)
+		const remedy = "Keep each lease with its ID and its TTL, so that its holder can renew it."
+		j.findings.defect(CheckState, Finding{Kind: LostLeases, Do: remedy}, "%s", gap)
 		gaps = append(gaps, gap)
 	}
 	return gaps, cmp.Or(leases.Err, grants.Err)

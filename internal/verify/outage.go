@@ -61,7 +61,7 @@ func (j *judge) checkCanary() {
 	case j.ref == nil || j.ref.shared || c.Revision > j.ref.revision: // nothing to compare with, or as expected
 	case j.hasApplication() && c.Dry && c.Revision == j.ref.revision: // it added no revision
 	case j.ref.renumbered: // the revisions are unrelated to the old cluster's
-		j.findings.hazard("watch clients will miss changes: the restored cluster continues at revision %d, "+
+		j.findings.note("watch clients will miss changes: the restored cluster continues at revision %d, "+
 			"but the old cluster had reached revision %d. %s",
 			c.Revision, j.ref.revision, j.ev.Runbook.bumpRemedy())
 	default:

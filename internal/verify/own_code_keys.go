@@ -21,6 +21,14 @@ type keyMatch struct {
 	inexact  int64   // keys that obey the rule, but differ in a revision or are absent
 	// kept and moved count the keys that have their value from before the backup, at the same revision and at a different one.
 	kept, moved int64
+	// created has the keys that the old cluster has created since the start of the backup.
+	created []creation
+}
+
+// creation is the revision at which a key was created in the old cluster, and in the restored data.
+type creation struct {
+	key       ledger.Key
+	want, got int64
 }
 
 // isRewritten reports whether the restore has put the keys again, instead of keeping the snapshot's records.
@@ -54,12 +62,26 @@ func (r OwnResult) matchKeys() (keyMatch, error) {
 	if err != nil || loose.isRewritten() {
 		return loose, err
 	}
-	return w.matchAt(strict, keyState.difference)
+	m, err := w.matchAt(strict, keyState.difference)
+	m.checkOrder()
+	return m, err
+}
+
+// checkOrder counts a key as wrong if the restore has created it before an older one. Locks and elections depend on that order.
+func (m *keyMatch) checkOrder() {
+	slices.SortFunc(m.created, func(a, b creation) int { return cmp.Or(cmp.Compare(a.want, b.want), cmp.Compare(a.got, b.got)) })
+	for i := 1; i < len(m.created) && m.wrong == 0; i++ {
+		if older, c := m.created[i-1], m.created[i]; c.got < older.got {
+			m.first = Finding{Kind: Changed, Key: c.key, Text: fmt.Sprintf("%q was created before %q instead of after it", c.key, older.key)}
+			m.wrong++
+		}
+	}
 }
 
 // keyState is one key in the old cluster from one revision until its next change, together with the restored key.
 type keyState struct {
 	since     int64
+	start     int64           // the revision at which the backup started
 	want, got ledger.KeyValue // zero if the key is absent
 	// mayBeExpired is set if want's lease has ended in the restore. mayBeRecreated is set if a lease that the key has had since its creation
 	// is shorter than the restore, so that its version may have started again.
@@ -91,7 +113,12 @@ func (s keyState) difference() *Finding {
 		return f
 	}
 	want := s.want
-	want.Create, want.Mod = s.got.Create, s.got.Mod
+	if want.Mod > s.start || s.mayBeRecreated { // deltas may have different revisions
+		want.Mod = s.got.Mod
+	}
+	if want.Create > s.start || s.mayBeRecreated {
+		want.Create = s.got.Create
+	}
 	return keyDifference(want, s.got)
 }
 
@@ -222,7 +249,7 @@ func (w *keyTimelines) each(visit func([]keyState)) error {
 				key = head.key
 			}
 		}
-		state := keyState{since: w.start.Revision, got: takeKeyOrZero(restored, key)}
+		state := keyState{since: w.start.Revision, start: w.start.Revision, got: takeKeyOrZero(restored, key)}
 		states = append(states[:0], w.next(state, takeKeyOrZero(first, key)))
 		restoredPuts := map[string]int{} // by digest
 		for puts.Skip(func(put ledger.Record) bool { return put.Key < key }); puts.OK && puts.Head.Key == key; {
@@ -317,6 +344,9 @@ func (m *keyMatch) add(s keyState, f *Finding, start int64) {
 		m.kept++
 	} else if hasOldValue {
 		m.moved++
+	}
+	if s.got.Key != "" && s.want.Create > start && !s.mayBeRecreated {
+		m.created = append(m.created, creation{key: s.got.Key, want: s.want.Create, got: s.got.Create})
 	}
 	switch {
 	case f != nil:

@@ -139,6 +139,9 @@ func (o *OwnCode) checkLeases(r OwnResult) error {
 		return o.beyondKnown(r, findings[0].Text)
 	}
 	text := fmt.Sprintf("%s has lost, added or changed %s: %s", o.data(), plural(len(findings), "lease"), firstOf(textsOf(findings)))
+	if findings[0].Kind == Missing {
+		findings[0].Kind = LostLeases
+	}
 	return OwnCodeFailure(findings[0].Kind, text, "Keep each lease with its ID and its TTL. For a delta, look up the TTL with TimeToLive.")
 }
 

@@ -35,6 +35,7 @@ const (
 	Learner           Waiver = "learner"
 	OldEtcd           Waiver = "old-etcd"
 	EtcdNotTested     Waiver = "etcd-not-tested"
+	AcceptedRisk      Waiver = "known-finding"
 	NoReaders         Waiver = "no-readers"
 	NoCluster         Waiver = "no-cluster"
 	NotServed         Waiver = "not-served"
@@ -68,6 +69,7 @@ func (w Waiver) Text() string {
 		MemberUnavailable: "the member was unavailable when the snapshot was saved",
 		Learner:           "etcd does not serve a learner's hash",
 		OldEtcd:           "misbehaving clients can crash this etcd version",
+		AcceptedRisk:      "you have accepted its finding",
 		EtcdNotTested:     "etcd itself is not under test; to include this check, specify a build with --etcd or Spec.Etcd",
 		NoReaders:         "the workload had no readers, or the program did not wait for them",
 		NoCluster:         "the test leaves no recovered cluster",

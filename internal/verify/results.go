@@ -242,6 +242,9 @@ func (fs *findings) observe(q Requirement, subject string) observation {
 			seen.cause = cmp.Or(seen.cause, p.text)
 		}
 	}
+	if fs.knownIn[claim] != "" && seen.cause == "" {
+		seen.waiver = AcceptedRisk
+	}
 	return seen
 }
 

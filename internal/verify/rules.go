@@ -16,6 +16,9 @@ type rules struct {
 	requiresScenarioCheck bool
 	// comparesOwnRestore is set if the user's restore was compared with the old cluster's whole history.
 	comparesOwnRestore bool
+	// failsDefects is set if a repeated ID, a bump that rewinds, and lost leases or users fail the user's recovery. Otherwise, they are
+	// hazards, and so are the facts that a verdict now has as notes.
+	failsDefects bool
 }
 
 // rulesOf returns the rules for evidence in the given format.
@@ -26,6 +29,7 @@ func rulesOf(format int) rules {
 		requiresHashRange:     format >= 5,
 		requiresScenarioCheck: format >= 7,
 		comparesOwnRestore:    format >= 10,
+		failsDefects:          format >= 11,
 	}
 	for _, info := range checks() {
 		if format < info.since {

@@ -41,7 +41,7 @@ func (j *judge) checkShared() {
 			plural(j.loss.Writes, "write"))
 	}
 	if firstWrite <= j.index.maxRevision {
-		j.findings.hazard("watch clients will miss changes: the restored cluster continues at revision %d, but clients had seen revision %d. %s",
+		j.findings.note("watch clients will miss changes: the restored cluster continues at revision %d, but clients had seen revision %d. %s",
 			firstWrite, j.index.maxRevision, j.ev.Runbook.bumpRemedy())
 	}
 }

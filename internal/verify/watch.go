@@ -43,7 +43,7 @@ func (w Watch) missedSilently() bool {
 }
 
 // checkWatches checks the clients that watched throughout the outage. After a revision bump, their watches must have been canceled.
-// Without a bump, etcd sends them nothing until the new cluster passes their last revision. That is a hazard rather than data corruption
+// Without a bump, etcd sends them nothing until the new cluster passes their last revision. That is etcdutl's default, and no corruption
 // (etcd issues 14303 and 16028, Kubernetes issue 107457).
 func (j *judge) checkWatches() {
 	bumped := j.ref != nil && j.ref.bumped()
@@ -60,7 +60,7 @@ func (j *judge) checkWatches() {
 			j.findings.fail(CheckWatch, Finding{Kind: Deaf, Revision: w.Last},
 				"the %s was not canceled after the revision bump and missed %d of %s", w.Name, w.missed(), plural(w.Made, "change"))
 		case w.missedSilently():
-			j.findings.hazard("the %s silently missed %d of %s because it resumed at revision %d of the old cluster%s",
+			j.findings.note("the %s silently missed %d of %s because it resumed at revision %d of the old cluster%s",
 				w.Name, w.missed(), plural(w.Made, "change"), w.Last+1, w.cacheDifferenceText())
 			continue
 		case w.Cancelled == 0 && w.missed() != 0:

@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"unicode/utf8"
 
 	"github.com/etcd-drill/etcd-drill/internal/act/ownrecovery"
 	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
@@ -48,6 +49,32 @@ func FlipBit(file *os.File, size int64, isSnapshot bool) error {
 	}
 	_, err := file.WriteAt([]byte{b[0] ^ 1}, offset)
 	return err
+}
+
+// ChangeValue returns a corruption that changes a current value in the largest file, or nil if that file is not a readable database. Only a
+// checksum can reveal that change.
+func (b Backup) ChangeValue(data Data) (Corruption, error) {
+	if b.IsSnapshot || data.record == nil {
+		return nil, nil
+	}
+	content, err := bounded.ReadFile(filepath.Join(b.Path, b.names[0]), bounded.Binary)
+	if err != nil || !bytes.Contains(content, data.record) {
+		return nil, err
+	}
+	return func(file *os.File, _ int64, _ bool) error {
+		_, err := file.WriteAt(bytes.ReplaceAll(content, data.record, data.changed), 0) // a free page may have the record too
+		return err
+	}, nil
+}
+
+// OnlyPointsToData reports whether the largest file is a text that is too short to hold the data, such as the name of a file elsewhere.
+func (b Backup) OnlyPointsToData(data Data) bool {
+	const shortestDump, bestCompression = 256, 4
+	if b.size >= max(data.valueBytes/bestCompression, shortestDump) {
+		return false
+	}
+	content, err := bounded.ReadFile(filepath.Join(b.Path, b.names[0]), bounded.Binary)
+	return err == nil && utf8.Valid(content)
 }
 
 // CopyBackup copies a backup to a path that does not exist. A link becomes a copy of its target, so nothing leads back to the original.

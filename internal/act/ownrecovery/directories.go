@@ -95,6 +95,25 @@ func examine(ctx context.Context, worker offline.Worker, code string, request Re
 
 func (d Directory) walDir() string { return cmp.Or(d.WALDir, filepath.Join(d.DataDir, walPath)) }
 
+// Paths returns the data directory, and the WAL directory if it is separate.
+func (d Directory) Paths() []string {
+	return slices.DeleteFunc([]string{d.DataDir, d.WALDir}, func(path string) bool { return path == "" })
+}
+
+// HasUnappliedRequests reports whether the WAL has a request that the database lacks.
+func (d Directory) HasUnappliedRequests() (found bool) {
+	log, err := wal.Open(d.walDir())
+	if err != nil {
+		return false // the member reports that when it starts
+	}
+	defer log.Close()
+	_ = log.Read(d.Database.RaftIndex+1, log.Last().Index, func(entry wal.Entry) error {
+		found = found || entry.Kind() != wal.NoRequest
+		return nil
+	})
+	return found
+}
+
 // checkOneCluster checks that the directories, and no others, make up a cluster. etcd derives its ID from the IDs of its first members.
 func checkOneCluster(code string, filled []Directory) error {
 	var members []identity.MemberID

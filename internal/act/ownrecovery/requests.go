@@ -16,11 +16,14 @@ type Requests struct {
 	grants    []ledger.Lease
 	alarms    []ledger.Alarm
 	auth      []ledger.Auth // every state; never empty
+	backupEnd uint64        // the Raft index of the snapshot that follows the backup
+	during    int           // how many of the states precede that index
 }
 
-// NewRequests returns the collector for the requests that follow the given state of the users and roles.
-func NewRequests(auth ledger.Auth, digestKey []byte) *Requests {
-	return &Requests{digestKey: digestKey, auth: []ledger.Auth{auth}}
+// NewRequests returns the collector for the requests that follow the given state of the users and roles. The backup has ended by
+// the given Raft index.
+func NewRequests(auth ledger.Auth, digestKey []byte, backupEnd uint64) *Requests {
+	return &Requests{digestKey: digestKey, backupEnd: backupEnd, auth: []ledger.Auth{auth}}
 }
 
 // Add takes the next entry of the cluster's log.
@@ -34,6 +37,9 @@ func (r *Requests) Add(entry wal.Entry) {
 	}
 	if ChangesAuth(entry) {
 		r.auth = append(r.auth, applyAuth(r.auth[len(r.auth)-1], request, r.digestKey))
+		if entry.Index <= r.backupEnd {
+			r.during = len(r.auth)
+		}
 	}
 }
 
@@ -42,7 +48,16 @@ func (r *Requests) Add(entry wal.Entry) {
 func (r *Requests) AddTo(old *verify.OldCluster) {
 	old.Grants = r.grants
 	old.Alarms = r.alarms
-	if verify.SameAuth(r.auth[len(r.auth)-1], old.Last.State.Auth) {
-		old.Auth = r.auth
+	if !verify.SameAuth(r.auth[len(r.auth)-1], old.Last.State.Auth) {
+		return
+	}
+	// The backup code may have opened the cluster for itself, and closed it again. A restore must not bring that state back.
+	before, after := old.Before.State.Auth, old.After.State.Auth
+	old.Auth = []ledger.Auth{before}
+	for i, state := range r.auth {
+		isTemporary := verify.SameAuth(before, after) || before.Enabled == after.Enabled && state.Enabled != after.Enabled
+		if i >= r.during || !isTemporary {
+			old.Auth = append(old.Auth, state)
+		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/dustin/go-humanize/english"
 
+	"github.com/etcd-drill/etcd-drill/internal/etcdfile/blob"
 	"github.com/etcd-drill/etcd-drill/internal/etcdfile/memberfiles"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/internal/report"
@@ -165,7 +166,12 @@ func lostWrites(layout memberfiles.Layout, source recovery.Source, isOwn bool) s
 // withCandidates adds the backups that the user can specify to an error, and the command for the one that probably loses least. If better
 // is nil, that is the newest usable one that the backup command cannot have rejected.
 func (s selection) withCandidates(err error, better *Backup, command string) error {
-	isAccepted := func(b *Backup) bool { return isUsable(b) && (!b.isUnverified() || b.recorded.hadNoVerdict) }
+	isAccepted := func(b *Backup) bool {
+		if isUsable(b) && blob.HasBadHash(b.db) { // so far, only the chosen one has been read whole
+			b.Problem = recovery.ErrBadHash.Error()
+		}
+		return isUsable(b) && (!b.isUnverified() || b.recorded.hadNoVerdict)
+	}
 	if i := slices.IndexFunc(s.backups, isAccepted); better == nil && i >= 0 {
 		better = s.backups[i]
 	}

@@ -110,3 +110,9 @@ func Pause(ctx context.Context, duration time.Duration) error {
 
 // Sleep is like Pause, for callers that check the context in their next step.
 func Sleep(ctx context.Context, duration time.Duration) { _ = Pause(ctx, duration) }
+
+// NextSecond waits until the clock has left the second of the given time. Users' tokens and file names often contain the time in seconds,
+// and nobody takes two backups or makes two restores within one.
+func NextSecond(ctx context.Context, since time.Time) error {
+	return Pause(ctx, max(time.Until(since.Truncate(time.Second).Add(time.Second)), 0))
+}

@@ -32,6 +32,7 @@ func (e *engine) newComparison(ctx context.Context, names []string, restored []r
 	c := &comparison{own: h.Recovery.Own, backup: h.backup}
 	c.reader = ownrecovery.Reader{Worker: d.Opts().Worker, DigestKey: d.DigestKey(), Dir: filepath.Join(h.stagingDir(), ".compared")}
 	c.own.WhyNoDeltas = h.backup.whyNoDeltas
+	c.own.HasDeltas = h.backup.hasDeltas && c.own.Restore != ""
 	c.reader.Worker.Scratch = c.reader.Dir
 	if err := os.MkdirAll(c.reader.Dir, 0o700); err != nil {
 		return nil, err
@@ -54,6 +55,10 @@ func (e *engine) newComparison(ctx context.Context, names []string, restored []r
 		c.result.Restored.Compacted = max(first.BumpedFrom, h.backup.after.RestorePoint)
 	}
 	c.result.Backup, c.result.Others = e.describeBackups()
+	if h.backup.code != "" {
+		digest, _ := ownrecovery.Digest(ctx, h.backup.path()) // it fails only if the directory has changed
+		c.result.Backup.HasGrown = digest != h.backup.digest
+	}
 	return c, nil
 }
 
@@ -100,7 +105,7 @@ func (c *comparison) runWithHistory(ctx context.Context) error {
 	if mayBePlain && !old.mayHaveChangedAuth(c.backup.before.RaftIndex) && c.run() == nil {
 		return nil
 	}
-	requests := ownrecovery.NewRequests(c.result.Before.State.Auth, c.reader.DigestKey)
+	requests := ownrecovery.NewRequests(c.result.Before.State.Auth, c.reader.DigestKey, c.backup.after.RaftIndex)
 	last, doubt, err := old.replay(ctx, c.backup.before, c.reader.Dir, c.reader.Worker, requests.Add)
 	switch {
 	case ctx.Err() != nil:

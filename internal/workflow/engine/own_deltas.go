@@ -2,29 +2,25 @@ package engine
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/internal/act/ownrecovery"
+	"github.com/etcd-drill/etcd-drill/internal/sys/problem"
 )
 
 // This file gives a backup command's background process the time to save deltas. The comparison with the old cluster decides whether any
 // were restored.
-
-// noteProcess records whether the user's code has left a process running for the backup.
-func (b *namedBackup) noteProcess(ctx context.Context) {
-	if b.hasProcess = ownrecovery.HasProcess(ctx, b.source.Path); b.hasProcess {
-		b.whyNoDeltas = b.code + ` left a process running, but no step waited for it. builtin/recovery/deltas.yaml does that with "wait: deltas"`
-	}
-}
 
 // awaitDeltas runs "wait: deltas" for the current cluster's last backup.
 func (e *engine) awaitDeltas(ctx context.Context) (err error) {
 	startedAt := time.Now()
 	defer e.untimed()()
 	if !e.usesOwnCode() {
-		return e.warn(e.position + ": no delta was tested, because the run has no --backup-command")
+		e.drill.Note("deltas were not tested: the run has no --backup-command")
+		return nil
 	}
 	lastWrite := startedAt
 	if h := e.history; h.resumeWriters != nil {
@@ -33,14 +29,15 @@ func (e *engine) awaitDeltas(ctx context.Context) (err error) {
 	for name, backup := range e.backups {
 		if e.old != nil && backup.cluster == e.old && backup.number == e.old.backups {
 			backup.whyNoDeltas, err = backup.awaitDeltas(ctx, lastWrite)
+			backup.hasDeltas = backup.whyNoDeltas == ""
 			e.backups[name] = backup
 			return err
 		}
 	}
-	return e.warn(e.position + ": the cluster has no backup, so there are no deltas to wait for")
+	return problem.Next(errors.New("the cluster has no backup, so there are no deltas to wait for"), "Add a backup step before this one")
 }
 
-// awaitDeltas waits for the deltas up to the given time, and returns the likely reason if a restore then has none.
+// awaitDeltas waits for the deltas up to the given time, and returns the reason if there are none.
 func (b namedBackup) awaitDeltas(ctx context.Context, lastWrite time.Time) (whyNone string, _ error) {
 	if b.code == "" {
 		return "the backup is not from your code", nil
@@ -53,7 +50,7 @@ func (b namedBackup) awaitDeltas(ctx context.Context, lastWrite time.Time) (whyN
 		return fmt.Sprintf("%s left a process running, but the backup's directory did not change within %s after the last write. "+
 			"Save deltas sooner, or add a longer wait step", b.code, ownrecovery.DeltaTimeout), err
 	}
-	return "the backup's directory changed after the last write, but the restore did not apply that", err
+	return "", err
 }
 
 // freezeBackups replaces each of a stopped cluster's backups that has a process with a copy. The next cluster has the same addresses, so

@@ -7,6 +7,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/act/application"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
@@ -67,3 +68,15 @@ func (d *Drill) AdviseFlags() { d.policy.advisesFlags = true }
 // AdmitOtherWriters records that somebody besides the workload has got a member's address, and may write keys of their own from now on.
 // It applies to the whole run, and is safe for concurrent use.
 func (d *Drill) AdmitOtherWriters() { d.hasOtherWriters.Store(true) }
+
+// Note adds a fact to the report that limits what the run proves, unless it is there.
+func (d *Drill) Note(text string) {
+	if !slices.Contains(d.notes, text) {
+		d.notes = append(d.notes, text)
+	}
+}
+
+// Risks returns the findings that the user has accepted for the drill's etcd versions.
+func (d *Drill) Risks() verify.Risks {
+	return spec.Risks(d.requested.Known, d.originalEtcd.Version, d.restoreEtcd.Version)
+}

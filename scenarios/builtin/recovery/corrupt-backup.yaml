@@ -1,4 +1,4 @@
-# The restore code gets a truncated backup and one with a flipped bit, and should refuse both. Without the severity, accepting one fails.
+# The restore code gets a backup with a flipped bit and a truncated one, and must refuse both.
 name: A corrupt backup
 members: 1
 keys: 300
@@ -6,5 +6,5 @@ workers: 4
 steps:
   - backup: nightly
   - wipe: all
-  - restore-corrupt: {name: nightly, severity: warning}
+  - restore-corrupt: nightly
   - restore: nightly
