@@ -33,7 +33,7 @@ func (r *rehearseCommand) loadScenarios(flags *pflag.FlagSet) (scenarioSet, erro
 		return upgradeScenarios(selected, r.spec)
 	}
 	if selected == ownCodeSuite || path.Dir(selected) == ownCodeSuite {
-		return ownCodeScenarios(selected)
+		return ownCodeScenarios(selected, flags.Changed("members"))
 	}
 	files, err := builtinScenarios(builtin.Files(), builtinSuite, selected)
 	if err != nil {

@@ -139,8 +139,8 @@ func TestFilesWithMistakesAreSkippedWhereTheyCannotRun(t *testing.T) {
 	for _, c := range []struct{ got, want string }{
 		{reasonToSkip(refusals, explore.Machine{Runtime: "kube"}), "--runtime kube cannot run the step start"},
 		{reasonToSkip(refusals, explore.Machine{Runtime: "docker"}), ""},
-		{reasonToSkipOwnCode(corrupt(""), explore.Machine{}), "needs --restore-command"},
-		{reasonToSkipOwnCode(corrupt("./restore.sh"), explore.Machine{}), ""},
+		{reasonToSkipOwnCode(corrupt(""), false), "needs --restore-command"},
+		{reasonToSkipOwnCode(corrupt("./restore.sh"), false), ""},
 	} {
 		if !strings.Contains(c.got, c.want) || (c.got == "") != (c.want == "") {
 			t.Errorf("got the reason %q; want %q", c.got, c.want)

@@ -3,7 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
-	"slices"
+	"fmt"
 
 	"github.com/spf13/pflag"
 
@@ -19,25 +19,33 @@ const ownCodeSuite = builtinSuite + "/recovery"
 
 // planOwnCodeSuite plans --backup-command and --restore-command without a scenario or a runbook.
 func (r *rehearseCommand) planOwnCodeSuite(ctx context.Context, flags *pflag.FlagSet) (plan, error) {
-	set, err := ownCodeScenarios(ownCodeSuite)
+	set, err := ownCodeScenarios(ownCodeSuite, flags.Changed("members"))
 	if err != nil {
 		return plan{}, err
 	}
 	return r.planScenarioSet(ctx, set, flags)
 }
 
-// ownCodeScenarios returns the selected files of ownCodeSuite.
-func ownCodeScenarios(selected string) (scenarioSet, error) {
+// ownCodeScenarios returns the selected files of ownCodeSuite. hasFixedSize is set if the user's code supports only --members.
+func ownCodeScenarios(selected string, hasFixedSize bool) (scenarioSet, error) {
 	files, err := builtinScenarios(builtin.RecoveryFiles(), ownCodeSuite, selected)
-	return scenarioSet{files: files, skip: reasonToSkipOwnCode}, err
+	skip := func(s spec.Spec, _ explore.Machine) string { return reasonToSkipOwnCode(s, hasFixedSize) }
+	return scenarioSet{files: files, skip: skip}, err
 }
 
-// reasonToSkipOwnCode returns why a file of ownCodeSuite would test none of the user's code, or "" if it runs.
-func reasonToSkipOwnCode(s spec.Spec, _ explore.Machine) string {
+// reasonToSkipOwnCode returns why a file of ownCodeSuite cannot apply to the user's code, or "" if it runs.
+func reasonToSkipOwnCode(s spec.Spec, hasFixedSize bool) string {
 	parsed, _ := spec.ParseScenario(s) // the spec has been checked
-	corrupts := slices.ContainsFunc(parsed.Steps, func(step scenario.Step) bool { return step.Verb == scenario.RestoreCorrupt })
-	if corrupts && s.RestoreCommand == "" {
-		return "it needs --restore-command"
+	for _, step := range parsed.Steps {
+		corrupts := step.Verb == scenario.RestoreCorrupt
+		switch {
+		case corrupts && s.RestoreCommand == "":
+			return "it needs --restore-command"
+		case step.Verb == scenario.Backup && step.Place == scenario.KeptPlace && s.BackupCommand == "":
+			return "it needs --backup-command"
+		case hasFixedSize && (corrupts && s.Members > 1 || step.Verb == scenario.Restore && step.Target != nil):
+			return fmt.Sprintf("it restores a different number of members than --members %d", s.Members)
+		}
 	}
 	return ""
 }

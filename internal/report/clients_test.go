@@ -150,7 +150,7 @@ func TestRTOAppliesToTheGapOnlyWithoutRecovery(t *testing.T) {
 		t.Errorf("got the answer %q, want the gap", got)
 	}
 	older.Verdict.Witness = verify.ByApplication
-	if got := strings.Join(older.detailLines(0), "\n"); !strings.Contains(got, "does not record an application's writes") {
+	if got := strings.Join(older.detailLines(Style{}), "\n"); !strings.Contains(got, "does not record an application's writes") {
 		t.Errorf("the result does not explain the missing figures:\n%s", got)
 	}
 }
@@ -193,7 +193,7 @@ func TestClientLinesClaimOnlyWhatWasSeen(t *testing.T) {
 		"a longer recovery":      {withRecovery(gapOf3s(ledger.Measurement{}), ScenarioRecovery{}, time.Minute), "latency", "gap"},
 		"a fault during a pause": {unobserved, "latency", "gap"},
 	} {
-		if got := strings.Join(c.report.detailLines(0), "\n"); !strings.Contains(got, c.want) || strings.Contains(got, c.lack) {
+		if got := strings.Join(c.report.detailLines(Style{}), "\n"); !strings.Contains(got, c.want) || strings.Contains(got, c.lack) {
 			t.Errorf("%s: want %q, and not %q:\n%s", name, c.want, c.lack, got)
 		}
 	}

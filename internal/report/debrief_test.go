@@ -20,7 +20,7 @@ func TestDebrief(t *testing.T) {
 		},
 	}
 	r.Verdict.Hazards = []verify.Finding{{Code: verify.CodeNewerBackup, Text: "a replay has 29 revisions more than the restored backup"}}
-	text := strings.Join(r.detailLines(0), "\n")
+	text := strings.Join(r.detailLines(Style{}), "\n")
 	if strings.Contains(text, "28") || strings.Contains(text, "29") {
 		t.Errorf("the loss of 30 writes has further numbers:\n%s", text)
 	}
@@ -33,7 +33,7 @@ func TestDebrief(t *testing.T) {
 		}
 	}
 	r.Failure = "the evidence is incomplete"
-	if text := strings.Join(r.detailLines(0), "\n"); strings.Contains(text, "avoidable") || strings.Contains(text, "snapshot save") {
+	if text := strings.Join(r.detailLines(Style{}), "\n"); strings.Contains(text, "avoidable") || strings.Contains(text, "snapshot save") {
 		t.Errorf("a run without a verdict has advice about its loss:\n%s", text)
 	}
 }

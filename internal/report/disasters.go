@@ -37,7 +37,7 @@ func WriteDisasters(w io.Writer, s Summary, skipped []Skipped) error {
 	for _, disaster := range skipped {
 		rows = append(rows, []string{disaster.Disaster, "not tested", "", "", printable(disaster.Reason)})
 	}
-	lines := Table(rows, wrap.WidthOf(w))
+	lines := append(Table(rows, wrap.WidthOf(w)), s.remarkLines()...)
 	for _, r := range s.Drills {
 		if r.Result() != Passed {
 			lines = append(lines, fmt.Sprintf("Report for %s: %s/report.html", r.Spec.Disaster, r.Folder))

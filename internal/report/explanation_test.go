@@ -124,7 +124,7 @@ func TestARunbooksErrorIsShownOnce(t *testing.T) {
 	r.Runbook = run
 	r.Verdict.Findings = run.Causes()
 	r.Verdict.Explanation.Text = r.Verdict.Findings[0].Text + "; no response from m1"
-	text := strings.Join(r.detailLines(0), "\n")
+	text := strings.Join(r.detailLines(Style{}), "\n")
 	if strings.Count(text, logged) != 1 || strings.Count(text, "no response") != 1 || strings.Contains(text, "HashKV") {
 		t.Errorf("want each problem once, and no empty column, in:\n%s", text)
 	}

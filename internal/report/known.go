@@ -21,7 +21,7 @@ func (r Report) shortLabel() string {
 
 // knownTexts describes each accepted finding with its reason.
 func (r Report) knownTexts() []string {
-	return mapSlice(r.Verdict.Known, func(f verify.KnownFinding) string {
+	return mapSlice(r.Verdict.Known, func(f verify.AcceptedFinding) string {
 		return strings.TrimSpace(fmt.Sprintf("%s (%s). Reason: %s %s", oneLine(f.Text), f.Kind, oneLine(f.Reason), oneLine(f.Link)))
 	})
 }

@@ -26,7 +26,7 @@ func TestLanesAndTextShowSeveralVersions(t *testing.T) {
 	if got := r.versionFacts(); len(got) != 1 || got[0].Value != "3.5.37, then 3.6.18, then 3.5.37" {
 		t.Errorf("got %+v, want the builds, and no claim about the restore", got)
 	}
-	if text := strings.Join(r.detailLines(0), "\n"); !strings.Contains(text, "etcd 3.5.37, then 3.6.18, then 3.5.37") {
+	if text := strings.Join(r.detailLines(Style{}), "\n"); !strings.Contains(text, "etcd 3.5.37, then 3.6.18, then 3.5.37") {
 		t.Errorf("the text does not list the builds:\n%s", text)
 	}
 }

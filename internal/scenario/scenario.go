@@ -72,6 +72,7 @@ type Step struct {
 	By      string  // of an Upgrade or a Downgrade step: byReplacement, or "" for in place. Of a Start step: see ByCopy.
 	Outcome Outcome // that a Start step expects
 	Etcd    string  // of a restore: OriginalEtcd, or "" for the last build
+	Place   string  // of a backup or a restore by the user's code: KeptPlace, or "" for an empty one
 	// EtcdFlags replace the flags that earlier Restart steps have set for the members, each as NAME=VALUE. Nil keeps them.
 	EtcdFlags []string
 	// Succession is set in the elementary steps of an Upgrade or a Downgrade by replacement.

@@ -19,16 +19,16 @@ type Risk struct {
 type Risks []Risk
 
 // Accept returns the finding as a known one, if it is a failure and one of the risks matches it.
-func (risks Risks) Accept(f Finding) (_ KnownFinding, isAccepted bool) {
+func (risks Risks) Accept(f Finding) (_ AcceptedFinding, isAccepted bool) {
 	i := slices.IndexFunc(risks, func(r Risk) bool { return r.Kind == f.Kind && strings.Contains(f.Text, r.Text) })
 	if i < 0 || f.Outcome != Damaged {
-		return KnownFinding{}, false
+		return AcceptedFinding{}, false
 	}
-	return KnownFinding{Kind: f.Kind, Text: f.Text, Reason: risks[i].Reason, Link: risks[i].Link}, true
+	return AcceptedFinding{Kind: f.Kind, Text: f.Text, Reason: risks[i].Reason, Link: risks[i].Link}, true
 }
 
-// KnownFinding is the first finding of a run that a Risk has matched.
-type KnownFinding struct {
+// AcceptedFinding is the first finding of a run that a Risk has matched.
+type AcceptedFinding struct {
 	Kind   Kind   `json:"kind"`
 	Text   string `json:"text"`
 	Reason string `json:"reason"`
@@ -36,9 +36,9 @@ type KnownFinding struct {
 }
 
 // withKnown returns the list with those of the further findings that have matched a different risk.
-func withKnown(list []KnownFinding, more ...KnownFinding) []KnownFinding {
+func withKnown(list []AcceptedFinding, more ...AcceptedFinding) []AcceptedFinding {
 	for _, f := range more {
-		if !slices.ContainsFunc(list, func(other KnownFinding) bool { return other.Kind == f.Kind && other.Reason == f.Reason }) {
+		if !slices.ContainsFunc(list, func(other AcceptedFinding) bool { return other.Kind == f.Kind && other.Reason == f.Reason }) {
 			list = append(slices.Clip(list), f)
 		}
 	}

@@ -31,3 +31,10 @@ func ClientURLs(ctx context.Context, w Worker, path string) (map[identity.Member
 	resp, err := w.run(ctx, "read members from "+path, worker.Request{Lookup: &worker.LookupTask{Path: path}})
 	return resp.Found.ClientURLs, cmp.Or(err, resp.Failure.Err())
 }
+
+// Readdress replaces the members' peer URLs in a database, or in a Raft snapshot whose name ends with .snap, and returns the old ones. It
+// changes the file in place.
+func Readdress(ctx context.Context, w Worker, path string, urls map[identity.MemberID]string) (map[identity.MemberID][]string, error) {
+	resp, err := w.run(ctx, "replace the peer URLs in "+path, worker.Request{Readdress: &worker.ReaddressTask{Path: path, URLs: urls}})
+	return resp.Replaced, cmp.Or(err, resp.Failure.Err())
+}

@@ -28,6 +28,8 @@ type Directory struct {
 	Member   identity.MemberID
 	Cluster  identity.ClusterID
 	Database recovery.Source
+
+	replacements map[string]string // the copies that the member gets in place of files, by path; see Readdress
 }
 
 // databasePath and walPath are relative to a data directory.
@@ -43,7 +45,7 @@ const fillAllOrFirst = "Restore every member with the initial cluster that it is
 func Examine(ctx context.Context, worker offline.Worker, code string, requests []RestoreRequest) (filled []Directory, _ error) {
 	var empty []string
 	for _, request := range requests {
-		if entries, _ := os.ReadDir(request.DataDir); len(entries) == 0 { // it need not exist
+		if !request.isFilled() {
 			empty = append(empty, request.Name)
 			continue
 		}
@@ -150,7 +152,8 @@ func (d Directory) CopyTo(ctx context.Context, disk harness.Disk) error {
 			if path.Ext(name) == ".tmp" {
 				return nil
 			}
-			return disk.Put(ctx, path.Join(to, name), filepath.Join(from, name))
+			file := filepath.Join(from, name)
+			return disk.Put(ctx, path.Join(to, name), cmp.Or(d.replacements[file], file))
 		})
 	}
 	if err := copyTree(d.DataDir, ""); err != nil || d.WALDir == "" {

@@ -2,11 +2,12 @@ package ownrecovery
 
 import (
 	"fmt"
+	"net/url"
 	"slices"
 	"strings"
 
 	"github.com/etcd-drill/etcd-drill/harness/identity"
-	"github.com/etcd-drill/etcd-drill/internal/sys/problem"
+	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
@@ -15,8 +16,8 @@ const useGivenURLs = "Restore each member with the peer URL and the initial clus
 
 // CheckPeerURLs checks that the members which the named code has restored can reach each other. A single member needs no peer, so its URL
 // can be updated after it has started. URLs that contradict each other are a *verify.ViolationError. Other URLs that the code has chosen
-// may be right on its own hosts, and are an ordinary error.
-func CheckPeerURLs(code string, filled []Directory) (untestable error) {
+// may be right on its own hosts; see Readdress.
+func CheckPeerURLs(code string, filled []Directory) error {
 	if len(filled) == 1 {
 		return nil
 	}
@@ -28,24 +29,24 @@ func CheckPeerURLs(code string, filled []Directory) (untestable error) {
 				return verify.OwnCodeFailure(verify.WrongID, text, useGivenURLs)
 			}
 		}
-		isChosenByCode := own != nil && !slices.Equal(own, []string{dir.PeerURL})
-		if isChosenByCode && untestable == nil {
-			untestable = problem.Next(fmt.Errorf("%s gave %s the peer URL %q instead of %s, so the members cannot reach each other in this test",
-				code, dir.Name, strings.Join(own, ","), dir.PeerURL), "%s", useGivenURLs)
-		}
 	}
-	return untestable
+	return nil
 }
 
 // contradiction describes how the other directory contradicts the peer URLs of d's member, or returns "".
 func (d Directory) contradiction(other Directory) string {
 	own := d.peerURLsOf(d.Member)
 	listed := other.peerURLsOf(d.Member)
+	isOnOthersHost := func(peerURL string) bool { return hostOf(peerURL) == hostOf(other.PeerURL) }
 	switch {
 	case d.Name == other.Name || own == nil:
 		return ""
 	case slices.Contains(own, other.PeerURL):
 		return "that URL belongs to " + other.Name
+	case hostOf(other.PeerURL) != hostOf(d.PeerURL) && slices.ContainsFunc(own, isOnOthersHost):
+		return "that host belongs to " + other.Name
+	case slices.ContainsFunc(d.Database.Members, func(m ledger.MemberSeat) bool { return m.ID == d.Member && m.Name == other.Name }):
+		return "it has the name of " + other.Name
 	case listed != nil && !slices.Equal(own, listed):
 		return fmt.Sprintf("%s expects it at %q", other.Name, strings.Join(listed, ","))
 	}
@@ -60,4 +61,12 @@ func (d Directory) peerURLsOf(id identity.MemberID) []string {
 		}
 	}
 	return nil
+}
+
+func hostOf(peerURL string) string {
+	parsed, err := url.Parse(peerURL)
+	if err != nil {
+		return peerURL
+	}
+	return parsed.Hostname()
 }

@@ -47,6 +47,9 @@ func handle(req Request) (Response, error) {
 	case req.Lookup != nil:
 		found, err := lookup(*req.Lookup)
 		return Response{Found: found}, err
+	case req.Readdress != nil:
+		replaced, err := readdress(*req.Readdress)
+		return Response{Replaced: replaced}, err
 	default:
 		return Response{}, fmt.Errorf("serve: the request contains no task")
 	}

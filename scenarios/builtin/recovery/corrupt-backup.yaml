@@ -1,6 +1,7 @@
 # The restore code gets a backup with a flipped bit and a truncated one, and must refuse both.
 name: A corrupt backup
 members: 1
+tls: true
 keys: 300
 workers: 4
 steps:

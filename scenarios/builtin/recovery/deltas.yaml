@@ -1,5 +1,6 @@
 # Keys, leases, users and roles change after the backup. Code that saves deltas gets the time to do so, and must restore them exactly.
 name: Deltas
+tls: true
 keys: 300
 workers: 4
 steps:

@@ -1,5 +1,6 @@
 # The cluster is restored with more members, and then with one.
 name: Another size
+tls: true
 keys: 300
 workers: 4
 steps:

@@ -1,12 +1,13 @@
-# The first restore is abandoned, and the same backup is restored again. A bump that follows from the backup then rewinds the revision.
-# The second cluster has one member, so that a token that follows from the backup does not repeat the first one's ID.
+# The first restore is abandoned, and the same backup is restored again. A bump that follows from the backup then rewinds the revision,
+# and a token that follows from it repeats the cluster ID. The members' old data is still in place.
 name: The same backup twice
+tls: true
 keys: 300
 workers: 4
 steps:
   - backup: nightly
   - kill: all
-  - restore: nightly
+  - restore: {name: nightly, data: kept}
   - writes: 50
   - kill: all
-  - restore: {name: nightly, members: 1}
+  - restore: {name: nightly, data: kept}
