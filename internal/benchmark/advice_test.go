@@ -12,8 +12,8 @@ import (
 func TestAdviceOnReclaimableSpace(t *testing.T) {
 	const (
 		mib        = 1 << 20
-		defragment = "run `etcdctl defrag`"
-		compact    = "run `etcdctl compact REVISION` and `etcdctl defrag`"
+		defragment = "run `etcdctl defrag "
+		compact    = "run `etcdctl compaction --physical"
 	)
 	for _, test := range []struct {
 		size, free, old int64

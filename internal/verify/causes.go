@@ -157,3 +157,10 @@ func (j *judge) checkRunbook() {
 		}
 	}
 }
+
+// The etcdctl commands that reclaim the space of old revisions. CompactCommand needs a revision. Without --physical, the defragmentation
+// would start before the compaction has freed any pages.
+const (
+	CompactCommand = "compaction --physical --command-timeout 10m"
+	DefragCommand  = "defrag --command-timeout 10m"
+)

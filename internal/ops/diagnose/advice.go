@@ -12,6 +12,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/etcd/memberstatus"
 	"github.com/etcd-drill/etcd-drill/internal/ops/node"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
 // Decide returns the diagnosis that follows from the facts. It does no I/O.
@@ -324,8 +325,8 @@ func (c cluster) reclaimSpace() (string, []Step) {
 	return "The cluster rejects writes because a database has reached its quota (NOSPACE). A restore will not help.", []Step{
 		c.request("reclaim", "", "Discard the history of old revisions, defragment the members one at a time, and disarm the alarm. No current "+
 			"key is lost.",
-			c.etcdctl(fmt.Sprint("compaction --physical --command-timeout 10m ", c.view.revision))+" || true",
-			c.etcdctl("defrag --command-timeout 10m"),
+			c.etcdctl(fmt.Sprintf("%s %d", verify.CompactCommand, c.view.revision))+" || true",
+			c.etcdctl(verify.DefragCommand),
 			c.etcdctl("alarm disarm")),
 		{Text: "If the alarm returns, the current keys exceed the quota. Delete keys, or raise --quota-backend-bytes on every member."},
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
 // A restore is very slow if it exceeds the median by both slowFactor and slowMargin. The margin is for small backups, whose time can
@@ -55,8 +56,9 @@ func (c Configuration) delayedPhase(sample report.RTO) string {
 
 // A phase or a part of a backup is worth mentioning from notableShare. Reclaiming less than notableBytes saves no measurable time.
 const (
-	notableShare = 0.25
-	notableBytes = 4 << 20
+	notableShare  = 0.25
+	notableBytes  = 4 << 20
+	notableLeases = 1000
 )
 
 // containerStartNote returns a note if starting containers is a large part of any configuration's time, and otherwise nothing.
@@ -122,13 +124,17 @@ func (b Benchmark) reclaimableAnswer() (a report.Answer, found bool) {
 func (c Configuration) reclaimableLines() []string {
 	r := c.Reclaimable
 	lines := []string{fmt.Sprintf("%d%% free pages and %d%% old revisions", c.percentOfSize(r.FreeBytes), c.percentOfSize(r.OldRevisionBytes))}
+	if r.Leases >= notableLeases && float64(r.Leases) >= notableShare*float64(c.Keys) {
+		lines = append(lines, fmt.Sprintf("it also has %s leases, which no compaction removes. Let keys share a lease, or revoke unused ones",
+			formatThousands(r.Leases)))
+	}
 	if r.total() < notableBytes || float64(r.total()) < notableShare*float64(c.SizeBytes) {
 		return lines
 	}
-	commands := "`etcdctl compact REVISION` and `etcdctl defrag`"
+	commands := "`etcdctl " + verify.CompactCommand + " REVISION` and `etcdctl " + verify.DefragCommand + "`"
 	remaining := c.SizeBytes - r.total()
 	if r.OldRevisionBytes < r.total()/10 { // too little to give up the history for
-		commands = "`etcdctl defrag`"
+		commands = "`etcdctl " + verify.DefragCommand + "`"
 		remaining = c.SizeBytes - r.FreeBytes
 	}
 	reading := c.phase(report.PartFetch) + c.phase(report.PartCheck) + c.phase(report.PartRestore)

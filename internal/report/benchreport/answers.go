@@ -39,7 +39,7 @@ func (b Benchmark) answers() []report.Answer {
 		answers = append(answers, b.slowdownAnswer())
 	}
 	if len(b.Estimates) > 0 {
-		answers = append(answers, b.growthAnswer())
+		answers = slices.Concat(answers, []report.Answer{b.growthAnswer()}, b.projectionAnswers())
 	}
 	if largest, found := b.largestAnswer(); found {
 		answers = append(answers, largest)

@@ -105,6 +105,8 @@ type Configuration struct {
 type Reclaimable struct {
 	FreeBytes        int64 `json:"freeBytes"`
 	OldRevisionBytes int64 `json:"oldRevisionBytes"`
+	// Leases is the number of leases, whose space neither reclaims.
+	Leases int64 `json:"leases,omitempty"`
 }
 
 // Range is a confidence interval.

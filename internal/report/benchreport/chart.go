@@ -63,6 +63,8 @@ type timeChart struct {
 	YTicks []scaleTick
 	Series []timeSeries
 	RTO    *scaleTick // nil if there is none, or if it is far above the samples
+	// Caption explains the fitted lines, if the chart has any.
+	Caption string
 }
 
 type timeSeries struct {
@@ -70,6 +72,7 @@ type timeSeries struct {
 	Class  string
 	Shift  int // horizontal offset in pixels, which keeps the series' whiskers apart
 	Points []timePoint
+	Fit    *fitLine // nil without an estimate
 }
 
 type timePoint struct {
@@ -96,31 +99,33 @@ func newWhisker(c Configuration, position func(float64) percent) whisker {
 	return w
 }
 
-// timeCharts returns a chart by size if there are several sizes, and a chart by keys if there are several value sizes.
+// timeCharts returns a chart of the estimates if there are any, a chart by size if there are several sizes, and a chart by keys if there
+// are several value sizes.
 func (b Benchmark) timeCharts() (charts []timeChart) {
 	if !b.HasSamples() {
 		return nil
 	}
-	if b.varying()&sizeAxis != 0 {
-		chart := b.newTimeChart(sizeAxis, func(c Configuration) float64 { return float64(c.SizeBytes) / (1 << 20) })
-		chart.Title = "Recovery time by backup size"
-		chart.XTitle = "backup size (MiB)"
-		charts = append(charts, chart)
+	if len(b.fitted()) > 0 {
+		charts = append(charts, b.estimateChart())
 	}
-	if b.varying()&valueAxis != 0 {
-		chart := b.newTimeChart(valueAxis, func(c Configuration) float64 { return float64(c.Keys) / 1000 })
-		chart.Title = "Recovery time by number of keys"
-		chart.XTitle = "keys (thousands)"
-		charts = append(charts, chart)
+	measuredBy := func(axis axes, title, xTitle string, x func(Configuration) float64) {
+		if b.varying()&axis != 0 {
+			chart := b.newTimeChart(axis, x, newLinearScale(slices.Max(mapSlice(b.measured(), x))), b.timeScale())
+			chart.Title = title
+			chart.XTitle = xTitle
+			charts = append(charts, chart)
+		}
 	}
+	measuredBy(sizeAxis, "Recovery time by backup size", "backup size (MiB)",
+		func(c Configuration) float64 { return float64(c.SizeBytes) / (1 << 20) })
+	measuredBy(valueAxis, "Recovery time by number of keys", "keys (thousands)",
+		func(c Configuration) float64 { return float64(c.Keys) / 1000 })
 	return charts
 }
 
 // newTimeChart returns a chart whose series connect the configurations that differ only on the given axis.
-func (b Benchmark) newTimeChart(axis axes, x func(Configuration) float64) timeChart {
+func (b Benchmark) newTimeChart(axis axes, x func(Configuration) float64, xScale, yScale linearScale) timeChart {
 	configurations := b.measured()
-	xScale := newLinearScale(slices.Max(mapSlice(configurations, x)))
-	yScale := b.timeScale()
 	chart := timeChart{XTicks: xScale.ticks(xScale.across), YTicks: yScale.ticks(yScale.up), RTO: b.rtoMark(yScale, yScale.up)}
 	for _, c := range configurations {
 		name := b.describe(c, allAxes&^axis)

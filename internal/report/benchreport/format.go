@@ -15,6 +15,14 @@ func formatSeconds(d time.Duration) string {
 	return fmt.Sprintf("%.1fs", d.Seconds())
 }
 
+// formatRoughTime formats an estimated time in whole seconds, unless it is short.
+func formatRoughTime(d time.Duration) string {
+	if d < 10*time.Second {
+		return fmt.Sprintf("%.1fs", d.Seconds())
+	}
+	return fmt.Sprintf("%.0fs", d.Seconds())
+}
+
 func formatPercent(fraction float64) string { return fmt.Sprintf("%.6g%%", 100*fraction) }
 
 func formatChange(fraction float64) string { return fmt.Sprintf("%+.1f%%", 100*fraction) }

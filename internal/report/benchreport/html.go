@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/sys/wrap"
 )
 
 var (
@@ -101,7 +102,46 @@ func (b Benchmark) phaseTable() [][]string {
 }
 
 func functions() template.FuncMap {
-	return template.FuncMap{"row": func(top, height, index int) int { return top + height*index }}
+	return template.FuncMap{"row": func(top, height, index int) int { return top + height*index }, "wrap": wrapForPlot}
+}
+
+// wrapForPlot divides a text into the lines of plot.svg.
+func wrapForPlot(text string) []string {
+	const columns = 100
+	if text == "" {
+		return nil
+	}
+	return wrap.Indented(text, columns, 0)
+}
+
+// plotLine is a line below the heading of plot.svg.
+type plotLine struct {
+	Text      string
+	IsWarning bool
+}
+
+// plotHeader returns what a reader of the picture alone needs: the result, the date, the machine, and every warning.
+func (v view) plotHeader() (lines []plotLine) {
+	add := func(text string, isWarning bool) {
+		for _, line := range wrapForPlot(text) {
+			lines = append(lines, plotLine{Text: line, IsWarning: isWarning})
+		}
+	}
+	add(v.Heading+", "+report.FormatTime(v.Execution.StartedAt), v.Color != report.Passed)
+	data := report.Fact{Label: "Data", Value: "generated"}
+	if v.Backup != "" {
+		data.Value = "your own backup"
+	}
+	for _, f := range slices.Concat([]report.Fact{data}, v.Environment, report.LabelFacts(v.Labels)) {
+		add(f.Label+": "+f.Value, false)
+	}
+	if v.Failure != "" {
+		add("Incomplete: "+v.Failure, true)
+	}
+	for _, warning := range v.Warnings {
+		add("Warning: "+warning, true)
+	}
+	return lines
 }
 
 // WriteHTML writes a benchmark as a self-contained HTML document without scripts.
@@ -113,7 +153,8 @@ func WriteHTML(w io.Writer, b Benchmark) error {
 func WriteSVG(w io.Writer, b Benchmark) error {
 	// The heights of the parts of plot.svg.
 	const (
-		header     = 100
+		heading    = 48
+		textRow    = 16
 		timeChart  = 350
 		legendRow  = 18
 		phaseFrame = 160
@@ -124,11 +165,14 @@ func WriteSVG(w io.Writer, b Benchmark) error {
 		"var(--page)", "#ffffff", "var(--ink)", "#1b2027", "var(--faint)", "#59636e", "var(--line)", "#d4d9df", "var(--bad)", "#c0282d")
 	plot := struct {
 		view
+		Header []plotLine
 		Tops   []int // of each time chart, and then of the phase chart
 		Height int
-	}{view: b.view(lightTheme.Replace(chartStyle)), Tops: []int{header}}
+	}{view: b.view(lightTheme.Replace(chartStyle))}
+	plot.Header = plot.plotHeader()
+	plot.Tops = []int{heading + textRow*len(plot.Header)}
 	for i, chart := range plot.TimeCharts {
-		plot.Tops = append(plot.Tops, plot.Tops[i]+timeChart+legendRow*len(chart.Series))
+		plot.Tops = append(plot.Tops, plot.Tops[i]+timeChart+legendRow*len(chart.Series)+textRow*len(wrapForPlot(chart.Caption)))
 	}
 	plot.Height = plot.Tops[len(plot.TimeCharts)] + phaseFrame + phaseRow*len(plot.PhaseChart.Bars)
 	return report.WriteTemplate(w, plotTemplate+chartTemplates, functions(), plot)
