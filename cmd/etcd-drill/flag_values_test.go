@@ -37,15 +37,15 @@ func TestMistypedValuesGetASuggestion(t *testing.T) {
 	}
 }
 
-func TestOverriddenFlagsCauseAWarning(t *testing.T) {
+func TestOverriddenFlagsAreReported(t *testing.T) {
 	t.Parallel()
 	for line, want := range map[string]string{
-		"rehearse --fault partition --fault full-disk": "--fault=full-disk is used. To combine the values, use `--fault=partition,full-disk`",
+		"rehearse --fault partition --fault full-disk": "only one value can apply. To combine the values, use `--fault=partition,full-disk`",
 		"rehearse --members 3 --members=5 --members 5": "3 times, so only --members=5 is used",
 		"rehearse --tls --tls=false":                   "--tls=false is used",
 		"rehearse --tls=false --tls":                   "--tls=true is used",
 		"version -w json --write-out simple":           "--write-out=simple is used",
-		"gameday --fault kill --fault stop":            "--fault=stop is used",
+		"gameday --fault kill --fault stop":            "Specify it once, and run the command again for the other value",
 		"diagnose --user a:secret --user b:secret":     "the last value is used",
 		"rehearse --fault kill --fault kill":           "",
 		"rehearse --rto 60s --rto 1m":                  "",
@@ -62,7 +62,7 @@ func TestOverriddenFlagsCauseAWarning(t *testing.T) {
 			got = err.Error()
 		}
 		if !strings.HasSuffix(got, want) || (got == "") != (want == "") {
-			t.Errorf("%s: got %q, want a warning that ends with %q", line, got, want)
+			t.Errorf("%s: got %q, want a message that ends with %q", line, got, want)
 		}
 	}
 }

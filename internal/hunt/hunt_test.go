@@ -263,7 +263,7 @@ func TestIssueListsRestartsAndReceivedSnapshots(t *testing.T) {
 func TestInvalidKnownFiles(t *testing.T) {
 	const valid = "- {kind: lost, from: 3.7.4, link: a, reason: b}"
 	for _, change := range [][2]string{
-		{"lost", "losst"}, {"lost", "no-verdict"}, {"3.7.4", "3.7"}, {"3.7.4", "3.7.4, through: 3.6.1"}, {"link: a", "link: ''"},
+		{"lost", "losst"}, {"lost", "no-verdict"}, {"3.7.4", "3.7"}, {"3.7.4", "3.7.4, through: 3.6.1"}, {"reason: b", "reason: ''"},
 		{"reason: b", "raeson: b"}, {"lost", "lost, frames: [f]"}, {"lost", "ended, frames: ['']"}, {"lost", "lost, flags: {x: y}"}, {"- ", ""},
 		{"lost", "ended, after: [a]"}, {"lost", "ended, frames: [f], after: ['']"},
 	} {

@@ -16,12 +16,12 @@ func TestCheckInterrupt(t *testing.T) {
 		lose      faults.Target
 		wantErr   string // a substring of the expected error
 	}{
-		{InterruptRestore, recovery.RouteRestore, faults.All, ""},
+		{InterruptRestore, recovery.RouteRestore, faults.Quorum, ""},
 		{InterruptRestore, recovery.RouteSeed, faults.All, "adding members"},
 		{InterruptRestore, recovery.RouteForce, faults.Quorum, ""},
 		{InterruptRestore, recovery.RouteReplace, faults.Minority, "adding members"},
 		{InterruptRestore, recovery.RouteRestart, faults.All, "--recovery restart"},
-		{InterruptRunbook, recovery.RouteRestore, faults.All, ""},
+		{InterruptRunbook, recovery.RouteRestore, faults.Quorum, ""},
 		{InterruptRunbook, recovery.RouteForce, faults.Quorum, "--interrupt runbook requires a recovery method"},
 	} {
 		spec := DefaultSpec()
@@ -50,7 +50,6 @@ func TestCheckInterruptOptions(t *testing.T) {
 	} {
 		spec := DefaultSpec()
 		spec.Interrupt = InterruptRestore
-		spec.Lose = faults.All
 		spec.Backup = Before
 		c.change(&spec)
 		if err := spec.Check(); c.valid && err != nil || !c.valid && !errors.Is(err, ErrUsage) {

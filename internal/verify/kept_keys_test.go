@@ -2,7 +2,6 @@ package verify
 
 import (
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
@@ -45,9 +44,9 @@ func TestReadingsOfAnApplicationsKeys(t *testing.T) {
 		for _, f := range v.Findings {
 			got = append(got, f.Kind)
 		}
-		warns := slices.ContainsFunc(v.Hazards, func(f Finding) bool { return strings.Contains(f.Text, "not be compared") })
-		if !slices.Equal(got, c.want) || warns != c.isIncomplete || (v.Outcome == Damaged) != (c.want != nil) {
-			t.Errorf("%s: got %s with %v and the warnings %v, want %v and a warning: %t", name, v.Outcome, got, v.Hazards, c.want, c.isIncomplete)
+		isNoted := hasNote(v, "not be compared")
+		if !slices.Equal(got, c.want) || isNoted != c.isIncomplete || (v.Outcome == Damaged) != (c.want != nil) {
+			t.Errorf("%s: got %s with %v and the notes %v, want %v and a note: %t", name, v.Outcome, got, v.Notes, c.want, c.isIncomplete)
 		}
 	}
 }

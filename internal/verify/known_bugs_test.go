@@ -1,6 +1,7 @@
 package verify
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -80,8 +81,8 @@ func TestRefusedHashOfACompactedBackup(t *testing.T) {
 		w.members[1].NoHash = true
 		w.members[1].HashKV = 0
 		v := judged(t, w)
-		reported := slices.Concat(v.Findings, v.Hazards)
-		if v.Outcome != c.want || !slices.ContainsFunc(reported, func(f Finding) bool { return strings.Contains(f.Text, "etcd#14325") }) {
+		reported := fmt.Sprint(v.Findings, v.Notes)
+		if v.Outcome != c.want || !strings.Contains(reported, "etcd#14325") {
 			t.Errorf("%s: got %s with %+v, want %s and the bug's name", name, v.Outcome, reported, c.want)
 		}
 		if claim := claimNamed(t, v, CheckMembers); strings.Contains(claim.Text, "HashKV equal") {

@@ -5,12 +5,12 @@ import (
 	"time"
 )
 
-func TestSlowElectionIsHazard(t *testing.T) {
+func TestSlowElectionIsNoted(t *testing.T) {
 	for took, want := range map[time.Duration]int{0: 0, 12 * time.Second: 0, 43 * time.Second: 1} {
 		w := newWorld(seeded(3), ordinary)
 		w.ev.Leaderless = took
-		if v := judged(t, w); v.Outcome != Intact || len(v.Hazards) != want {
-			t.Errorf("%s: got %s with hazards %+v, want intact with a hazard only for a slow election", took, v.Outcome, v.Hazards)
+		if v := judged(t, w); v.Outcome != Intact || len(v.Notes) != want {
+			t.Errorf("%s: got %s with notes %+v, want intact with a note only for a slow election", took, v.Outcome, v.Notes)
 		}
 	}
 }
@@ -19,7 +19,7 @@ func TestElectionIsNotSlowForALongElectionTimeout(t *testing.T) {
 	w := newWorld(seeded(3), ordinary)
 	w.ev.Leaderless = 43 * time.Second
 	w.ev.ElectionTimeout = 30 * time.Second
-	if v := judged(t, w); len(v.Hazards) > 0 {
-		t.Errorf("got hazards %+v, want none", v.Hazards)
+	if v := judged(t, w); len(v.Notes) > 0 {
+		t.Errorf("got notes %+v, want none", v.Notes)
 	}
 }

@@ -62,7 +62,7 @@ func TestStateFromOwnBackupIsComparedWithOldCluster(t *testing.T) {
 	tests := map[string]struct {
 		restore  func(*stateFixture)
 		proved   bool
-		warning  string
+		failure  string
 		compared int64 // leases
 	}{
 		"snapshot": {restore: func(s *stateFixture) { s.ev.Source = nil }, proved: true, compared: 2},
@@ -72,29 +72,29 @@ func TestStateFromOwnBackupIsComparedWithOldCluster(t *testing.T) {
 		"dump without leases": {restore: func(s *stateFixture) {
 			s.putAgain(func(int64) int64 { return 0 })
 			s.holdOnly()
-		}, warning: "dropped 2 leases, so 3 keys will never expire"},
+		}, failure: "dropped 2 leases, so 3 keys will never expire"},
 		"dump with new leases": {restore: func(s *stateFixture) {
 			s.putAgain(func(old int64) int64 { return 2 * old })
 			s.holdOnly(ledger.Lease{ID: 10, TTL: 60}, ledger.Lease{ID: 18, TTL: 3600})
-		}, warning: "ID or the TTL of 2 leases"},
+		}, failure: "ID or the TTL of 2 leases"},
 		"database without a lease": {restore: func(s *stateFixture) {
 			s.ev.Source = nil
 			s.holdOnly(sampleLeases(59)[1])
-		}, warning: "dropped 1 lease, so 2 keys will never expire", compared: 1},
+		}, failure: "dropped 1 lease, so 2 keys will never expire", compared: 1},
 		"lease that has expired since": {restore: func(s *stateFixture) {
 			s.holdOnly(sampleLeases(59)[1])
 			s.age = time.Minute
 		}, proved: true, compared: 1},
 		"changed TTL": {
 			restore: func(s *stateFixture) { s.holdOnly(ledger.Lease{ID: 5, TTL: 600}, sampleLeases(59)[1]) },
-			warning: "ID or the TTL of 1 lease", compared: 1,
+			failure: "ID or the TTL of 1 lease", compared: 1,
 		},
 		"only root": {restore: func(s *stateFixture) {
 			for i := range s.shown {
 				s.shown[i].Auth.Users = s.shown[i].Auth.Users[1:]
 				s.shown[i].Auth.Roles = s.shown[i].Auth.Roles[1:]
 			}
-		}, warning: "1 user and 1 role", compared: 2},
+		}, failure: "1 user and 1 role", compared: 2},
 		"run of an earlier release": {restore: func(s *stateFixture) { s.ev.Origin.OldAuth = nil }, compared: 2},
 	}
 	for name, test := range tests {
@@ -102,16 +102,21 @@ func TestStateFromOwnBackupIsComparedWithOldCluster(t *testing.T) {
 			s := newOwnBackup()
 			test.restore(s)
 			v := s.verdict(t)
-			if v.Outcome != Intact || v.Compared.Leases != test.compared {
+			if test.failure != "" {
+				if v.Outcome != Damaged || !strings.Contains(v.Findings[0].Text, test.failure) {
+					t.Errorf("got %s with %+v, want damaged with %q", v.Outcome, v.Findings, test.failure)
+				}
+				s.ev.Known = Risks{{Kind: v.Findings[0].Kind, Reason: "accepted"}}
+				if v = s.verdict(t); len(v.Known) == 0 {
+					t.Errorf("got %+v, want a known finding", v.Findings)
+				}
+			}
+			if v.Outcome != Intact || v.Compared.Leases != test.compared || len(v.Hazards) > 0 {
 				t.Fatalf("got %s with %+v and %d compared leases, want intact and %d", v.Outcome, v.Findings, v.Compared.Leases, test.compared)
 			}
 			claim, result := stateClaimOf(v), resultOf(v, CheckState)
 			if (claim.State != LeftOut) != test.proved || (result.State == Passed) != test.proved {
 				t.Errorf("got %+v and %+v, want proved to be %t", claim, result, test.proved)
-			}
-			warnings := slices.DeleteFunc(v.Hazards, func(f Finding) bool { return strings.Contains(f.Text, "--bump-revision") })
-			if (len(warnings) > 0) != (test.warning != "") || len(warnings) > 0 && !strings.Contains(warnings[0].Text, test.warning) {
-				t.Errorf("got warnings %+v, want %q", warnings, test.warning)
 			}
 		})
 	}

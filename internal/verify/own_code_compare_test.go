@@ -153,7 +153,7 @@ func TestCompareNamesTheDifference(t *testing.T) {
 		`"lock" is missing`:                    newStore().do("lock"), // its lease has not expired
 		`"x" is unexpected`:                    newStore().do(laterWrites()...).do("x=1"),
 		`"b" has a different value`:            newStore().do("b=2"),
-		`"b" has version 2 instead of 1`:       newStore().do("b=1"),
+		`"b" has mod revision 6 instead of 3`:  newStore().do("b=1"),
 		`"c" has lost its lease`:               newStore().do("c=1"),
 		`put of "a" at revision 6 is missing`:  newStore().expire().do(laterWrites()[1:]...),
 		`"a" has version 2 instead of 3`:       newStore().expire().do(laterWrites()[1:]...).with(func(s *store) { s.compacted = 9 }),

@@ -17,8 +17,8 @@ func TestKeysThatArePutAgainMayHaveLowerRevisions(t *testing.T) {
 		if j.checkCanary(); j.findings.count != found {
 			t.Errorf("renumbered %v: got %d findings, want %d", renumbered, j.findings.count, found)
 		}
-		if renumbered && (len(j.findings.hazards) != 1 || !strings.Contains(j.findings.hazards[0].Text, "--bump-revision")) {
-			t.Errorf("got hazards %+v, want a warning about watches", j.findings.hazards)
+		if renumbered && (len(j.findings.notes) != 1 || !strings.Contains(j.findings.notes[0], "--bump-revision")) {
+			t.Errorf("got notes %+v, want a note about watches", j.findings.notes)
 		}
 	}
 }

@@ -1,7 +1,6 @@
 package verify
 
 import (
-	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -95,21 +94,19 @@ func TestSharedClusterIdentity(t *testing.T) {
 	for name, c := range map[string]struct {
 		change  func(*Evidence)
 		outcome Outcome
-		hazards int // besides the hazard about watches
 	}{
-		"new":  {func(*Evidence) {}, Intact, 0},
-		"same": {sameID, Damaged, 0},
+		"new":  {func(*Evidence) {}, Intact},
+		"same": {sameID, Damaged},
 		"same, other members re-added": {func(ev *Evidence) {
 			sameID(ev)
 			ev.Identity.Rejoined = true
-		}, Intact, 1},
-		"no workload keys": {noKeys(false), Inconclusive, 0},
-		"no key at all":    {noKeys(true), Damaged, 0},
+		}, Damaged},
+		"no workload keys": {noKeys(false), Inconclusive},
+		"no key at all":    {noKeys(true), Damaged},
 	} {
 		v := judgeShared(t, newWorld(seeded(4), ordinary), c.change)
-		if v.Outcome != c.outcome || len(v.Hazards) != 1+c.hazards {
-			t.Errorf("%s: got %s, hazards %s, findings %+v; want %s with %d hazards",
-				name, v.Outcome, fmt.Sprint(v.Hazards), v.Findings, c.outcome, 1+c.hazards)
+		if v.Outcome != c.outcome || len(v.Hazards) > 0 {
+			t.Errorf("%s: got %s, hazards %+v, findings %+v; want %s without hazards", name, v.Outcome, v.Hazards, v.Findings, c.outcome)
 		}
 	}
 }

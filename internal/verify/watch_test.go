@@ -37,13 +37,13 @@ func watchClaimOf(v Verdict) Claim {
 	return v.Claims[slices.IndexFunc(v.Claims, func(c Claim) bool { return c.Name == string(CheckWatch) })]
 }
 
-func TestSilentlyMissedEventsAreHazard(t *testing.T) {
+func TestSilentlyMissedEventsAreNoted(t *testing.T) {
 	v := watched(t, false, lossyWatch())
-	if v.Outcome != Intact || len(v.Hazards) != 1 || v.FindingCount != 0 {
-		t.Fatalf("got %s, hazards %+v, findings %+v; want intact with one hazard", v.Outcome, v.Hazards, v.Findings)
+	if v.Outcome != Intact || len(v.Hazards) > 0 || v.FindingCount != 0 {
+		t.Fatalf("got %s, hazards %+v, findings %+v; want intact without hazards", v.Outcome, v.Hazards, v.Findings)
 	}
-	if h := v.Hazards[0]; h.Kind != Hazard || !strings.Contains(h.Text, "silently missed 5 of 8 changes because it resumed at revision 10") {
-		t.Errorf("got %+v, want a hazard about 5 missed changes", h)
+	if !hasNote(v, "silently missed 5 of 8 changes because it resumed at revision 10") {
+		t.Errorf("got %+v, want a note about 5 missed changes", v.Notes)
 	}
 	if c := watchClaimOf(v); c.State != Proved || !strings.Contains(c.Text, "1 silently missed up to 5 changes") {
 		t.Errorf("got claim %+v, want it to pass and count 5 missed changes", c)
@@ -54,8 +54,8 @@ func TestSilentlyMissedEventsAreHazard(t *testing.T) {
 	informer.DifferingKeys = []ledger.Key{"a", "b"}
 	v = watched(t, false, informer)
 	differs := `is out of sync with etcd for 2 keys, including "a", "b"`
-	if v.Outcome != Intact || len(v.Hazards) != 1 || !strings.Contains(v.Hazards[0].Text, differs) {
-		t.Errorf("got %s with hazards %+v, want intact with a hazard containing %q", v.Outcome, v.Hazards, differs)
+	if v.Outcome != Intact || !hasNote(v, differs) {
+		t.Errorf("got %s with notes %+v, want intact with a note containing %q", v.Outcome, v.Notes, differs)
 	}
 }
 

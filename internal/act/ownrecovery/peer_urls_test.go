@@ -27,7 +27,7 @@ func TestCheckPeerURLs(t *testing.T) {
 	}{
 		"as given":           {lists: [][]string{{"given1", "given2"}, {"given1", "given2"}}, want: "PASSED"},
 		"a cluster of one":   {lists: [][]string{{"own1"}}, want: "PASSED"},
-		"consistent":         {lists: [][]string{{"own1", "own2"}, {"own1", "own2"}}, want: "NO VERDICT"},
+		"consistent":         {lists: [][]string{{"own1", "own2"}, {"own1", "own2"}}, want: "PASSED"},
 		"different lists":    {lists: [][]string{{"own1", "own2"}, {"own1", "own3"}}, want: "FAILED"},
 		"each other's place": {lists: [][]string{{"given2", "given1"}, {"given2", "given1"}}, want: "FAILED"},
 	} {

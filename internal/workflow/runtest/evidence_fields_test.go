@@ -25,15 +25,18 @@ func otherFields() map[string]string {
 		"BackupTools": "Unavailable Revision Member MemberRevision",
 		"HashCheck":   "Command Unavailable",
 		"OwnCode": "Backup Restore To Keys Leases Took Expired Renumbered BumpedTo LostAuth LostAuthWithin DroppedAlarms Uncompared " +
-			"LaterAuth UnaskedBump ReusedID Last WhyNoDeltas PeerURLs",
+			"LaterAuth UnaskedBump ReusedID Last WhyNoDeltas PeerURLs HasDeltas HadNoPeer",
+		"Risk":           "Kind Text Reason Link",
+		"OtherChanges":   "At Revision AuthRevision Keys",
+		"OtherKey":       "Key Mod",
 		"Trial":          "Promise Version Problem Unavailable",
 		"KeptKeys":       "Member Revision ReadAt Same Uncompared Missing Changed Unexpected",
 		"SnapshotStatus": "Command Failure Entries",
 		"SnapshotFacts":  "Hash Revision Keys SizeBytes",
 
 		"Evidence": "Format Witness Source Origin Disarmed Demands Runbook Leaderless ReadBy Incidents Incomplete CrashTested " +
-			"CrashTestSkipped Ledgers Scenario ElectionTimeout KeptKeys OtherWriters",
-		"Scenario":       "LastSteps Finished LeftUnrestored AddressGiven UsedOwnCode Lineage Warnings",
+			"CrashTestSkipped Ledgers Scenario ElectionTimeout KeptKeys OtherWriters OtherChanges Known",
+		"Scenario":       "LastSteps Finished LeftUnrestored AddressGiven UsedOwnCode Lineage Warnings Defects",
 		"Stage":          "Version SawJoin",
 		"Rollout":        "Unused",
 		"VersionReading": "Expected",
@@ -53,7 +56,7 @@ func otherFields() map[string]string {
 		"Origin":         "Revision MinRevision Auth OldAuth Shared Empty Keys Known NewKeys Renumbered Duplicates DuplicateKey",
 		"Member":         "Extent HashKV HashFrom NoHash Compacted Age Unread",
 		"Gap":            "Answered",
-		"Identity":       "Fresh OldCluster OldMembers PlannedCluster PlannedMembers Unplanned Rejoined",
+		"Identity":       "Fresh OldCluster OldMembers PlannedCluster PlannedMembers Unplanned Rejoined HadNoPeer",
 		"Fence":          "OldMember SizeOne SetAside InUse Removed OldEnded OldSaid OldLed OldServed VotesRejected Answers",
 		"FenceAnswer":    "Member ToOldID ToNewID StreamToOldID StreamToNewID Unchanged Change",
 		"Watch":          "Name Last Made Until Heard FirstHeard Clusters Cancelled Failure Caches Differences DifferingKeys",
@@ -67,7 +70,7 @@ func otherFields() map[string]string {
 		"ExternalRecovery": "Program ExitCode People Members Size Missing Elsewhere Apart Leaderless Alarms Unreached Refused Ahead " +
 			"StillListed StillOld Unlinked WentOn CompactedTo ReadOnly Left Deleted Old Warnings Better Alone " +
 			"Restarted Misplaced Ignored Gone Other Removed ShutOut EndedAfter Signalled Discarded Copied OldServes " +
-			"Empty PeerFaults Unstarted Raised Dropped From CheckFrom",
+			"Empty PeerFaults Unstarted Raised Dropped From CheckFrom EarlierRevision",
 		"MemberStatus":    "Name Endpoint PlannedPeerURL Fault Cluster Member Leader Revision Applied Hash Version Learner Alarms InBackup Log",
 		"ExpectedSize":    "Voters Required Waited",
 		"BetterSource":    "Name Revisions",
