@@ -32,7 +32,7 @@ func (r *rehearseCommand) planDisasters(context.Context, *pflag.FlagSet) (plan, 
 	for _, disaster := range chosen {
 		s := disaster.In(r.spec)
 		if reason := disaster.Skip(s); reason != "" {
-			r.skipped = append(r.skipped, report.Skipped{Disaster: disaster.Name, Reason: reason})
+			r.skipped = append(r.skipped, report.SkippedScenario{File: disaster.Name, Reason: reason})
 			continue
 		}
 		if err := s.Check(); err != nil {
@@ -53,7 +53,7 @@ func (d *drillBatch) skipUnsupported(ctx context.Context) error {
 	var specs []spec.Spec
 	for _, s := range d.specs {
 		if reason := s.FaultTraits().Unable(abilities); reason != nil {
-			d.flags.skipped = append(d.flags.skipped, report.Skipped{Disaster: s.Disaster, Reason: reason.Error()})
+			d.flags.skipped = append(d.flags.skipped, report.SkippedScenario{File: s.Disaster, Reason: reason.Error()})
 			continue
 		}
 		specs = append(specs, s)

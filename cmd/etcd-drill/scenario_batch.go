@@ -89,24 +89,8 @@ func (b scenarioBatch) conclude(ctx context.Context, summary report.Summary, det
 	case len(b.flags.scenarioGoals) > 1:
 		err = report.WriteScenarios(wrapped(os.Stdout), summary, b.planned())
 	}
-	err = errors.Join(err, printResult(b.flags.output, summary, report.WriteScenarioRun), b.writePage(summary))
+	err = errors.Join(err, printResult(b.flags.output, summary, report.WriteScenarioRun), b.writePage(summary, b.planned()))
 	return errors.Join(err, errorForResult(summary.Result()))
-}
-
-// writePage writes the page that covers several scenarios, and prints its path. Each scenario's own report is already stored, so a page
-// that cannot be written causes only a warning.
-func (b scenarioBatch) writePage(summary report.Summary) error {
-	if len(b.flags.scenarioGoals) < 2 || len(summary.Drills) < 2 {
-		return nil
-	}
-	root := cmp.Or(b.flags.out, drillsDir)
-	if err := artifacts.WriteScenarioHistory(root, summary, b.planned()); err != nil {
-		return report.WriteLines(wrapped(os.Stderr), []string{"Warning: cannot write the HTML report: " + err.Error()})
-	}
-	if b.flags.json() {
-		return nil
-	}
-	return report.WriteLines(wrapped(os.Stdout), []string{"Report: " + artifacts.HistoryPage(root)})
 }
 
 // removeSkipped removes the scenarios that cannot run on this machine from the batch, and returns each of their files once.

@@ -24,6 +24,19 @@ type reportInventory struct {
 	Values map[string]int `json:"values"`
 	// Sizes holds the size of each of the other files in bytes. They may still grow.
 	Sizes map[string]int64 `json:"sizes"`
+	// Measured takes precedence over report.json. It is nil before format 11.
+	Measured *report.Measurements `json:"measured,omitempty"`
+}
+
+// withMeasurements returns the report with the times and the targets from the evidence, so that an edited report.json changes no result.
+func (inv *inventory) withMeasurements(r report.Report) report.Report {
+	if inv == nil || inv.Report == nil || inv.Report.Measured == nil {
+		r.RTO = report.FromParts(r.RTO)
+		return r
+	}
+	r.RTO = inv.Report.Measured.RTO
+	r.Targets = inv.Report.Measured.Targets
+	return r
 }
 
 // listReport returns the inventory of the report, or nil if there is no report yet.
@@ -35,7 +48,8 @@ func (f Folder) listReport() (*reportInventory, error) {
 		return nil, err
 	}
 	sizes := f.sizesOf(filepath.Base(f.Manifest()), filepath.Base(f.Events()), filepath.Base(f.Scenario()))
-	return &reportInventory{Values: countFields(fields), Sizes: sizes}, nil
+	listed := &reportInventory{Values: countFields(fields), Sizes: sizes}
+	return listed, ReadJSON(f.report(), &listed.Measured)
 }
 
 // addReportToInventory stores the evidence again after the report has been written.
@@ -132,7 +146,11 @@ func (f Folder) contradictionOf(j Judgement) string {
 
 // testCase is a test case in junit.xml.
 type testCase struct {
-	Name    string    `xml:"name,attr"`
+	Class   string `xml:"classname,attr"`
+	Name    string `xml:"name,attr"`
+	Skipped struct {
+		Text string `xml:"message,attr"`
+	} `xml:"skipped"`
 	Failure *struct{} `xml:"failure"`
 	Error   *struct{} `xml:"error"`
 }

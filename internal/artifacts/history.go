@@ -32,7 +32,9 @@ func History(dir string) (report.History, error) {
 		var summary report.RunSummary
 		var comparison report.Comparison
 		if r, err := f.readReport(); err == nil {
-			summary = report.SummaryOf(r)
+			var stored struct{ Inventory *inventory }
+			_ = ReadJSON(f.Evidence(), &stored) // a run that has ended early, or an old one that was pruned, has no evidence
+			summary = report.SummaryOf(stored.Inventory.withMeasurements(r))
 		} else if ReadJSON(f.Comparison(), &comparison) == nil {
 			summary = comparison.Past()
 			if summary.At.IsZero() {
@@ -46,7 +48,9 @@ func History(dir string) (report.History, error) {
 		runs = append(runs, summary)
 		return fs.SkipDir
 	})
-	return report.NewHistory(dir, Size(root), runs), err
+	history := report.NewHistory(dir, Size(root), runs)
+	history.Skipped = readSkipped(dir)
+	return history, err
 }
 
 // htmlReports returns the paths of the HTML reports that exist for a run, or for the recovery methods of a comparison.
@@ -67,19 +71,11 @@ func WriteHistory(dir, file string) (report.History, error) {
 	if err != nil {
 		return history, err
 	}
-	return history, writeHistoryPage(history, cmp.Or(file, HistoryPage(dir)))
+	return history, WriteHistoryPage(history, cmp.Or(file, HistoryPage(dir)))
 }
 
-// WriteScenarioHistory writes HistoryPage(dir), starting with the result of the scenarios that have just run.
-func WriteScenarioHistory(dir string, summary report.Summary, planned int) error {
-	history, err := History(dir)
-	if err != nil {
-		return err
-	}
-	return writeHistoryPage(history.EndingWith(summary, planned), HistoryPage(dir))
-}
-
-func writeHistoryPage(history report.History, file string) error {
+// WriteHistoryPage writes the HTML page of a history to a file.
+func WriteHistoryPage(history report.History, file string) error {
 	page, err := withRelativeLinks(history, filepath.Dir(file))
 	if err != nil {
 		return fmt.Errorf("create links to the reports: %w", err)

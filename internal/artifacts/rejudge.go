@@ -78,7 +78,7 @@ func (f Folder) newJudgement(verdict verify.Verdict, ev storedEvidence) (Judgeme
 	result.Report.Folder = string(f)
 	ev.copyFreshness(&result.Report)
 	ev.copyRecovery(&result.Report)
-	result.Report = f.completed(result.Report)
+	result.Report = f.completed(ev.Inventory.withMeasurements(result.Report))
 	if r := &result.Report; r.Interruption == "" && r.Spec.Interrupt == "" { // earlier releases only logged it
 		events, _ := ReadEvents(f.Events()) // the verdict does not depend on the log
 		r.Interruption = describeInterruption(events, r.Spec.During == "restore")

@@ -11,14 +11,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// Skipped is a disaster that was not tested, with the reason.
-type Skipped struct {
-	Disaster string
-	Reason   string
-}
-
 // WriteDisasters writes a table with the result of each disaster and a short reason for each one that did not pass.
-func WriteDisasters(w io.Writer, s Summary, skipped []Skipped) error {
+func WriteDisasters(w io.Writer, s Summary) error {
 	rows := [][]string{{"DISASTER", "RESULT", "LOST", "RECOVERED IN", ""}}
 	for _, r := range s.Drills {
 		var lost, duration string
@@ -29,15 +23,15 @@ func WriteDisasters(w io.Writer, s Summary, skipped []Skipped) error {
 		note := MistakeOf(r)
 		if r.lacksRestore() {
 			note = withoutRestore
-		} else if note == "" && r.fromBackup() && r.Spec.BumpRevision == 0 {
+		} else if note == "" && r.hasRestored() && r.Spec.BumpRevision == 0 {
 			note = r.bumpText()
 		}
 		rows = append(rows, []string{r.Spec.Disaster, r.shortLabel(), lost, duration, printable(note)})
 	}
-	for _, disaster := range skipped {
-		rows = append(rows, []string{disaster.Disaster, "not tested", "", "", printable(disaster.Reason)})
+	for _, disaster := range s.skippedScenarios() {
+		rows = append(rows, []string{disaster.File, "not tested", "", "", printable(disaster.Reason)})
 	}
-	lines := append(Table(rows, wrap.WidthOf(w)), s.remarkLines()...)
+	lines := slices.Concat(Table(rows, wrap.WidthOf(w)), s.targetLines(), s.remarkLines())
 	for _, r := range s.Drills {
 		if r.Result() != Passed {
 			lines = append(lines, fmt.Sprintf("Report for %s: %s/report.html", r.Spec.Disaster, r.Folder))
@@ -91,9 +85,9 @@ func MistakeOf(r Report) string {
 	return fmt.Sprintf("%s: %s", verify.KindLabel(first.Kind), first.Text)
 }
 
-// firstClause returns the text before the first colon, comma or sentence break.
+// firstClause returns the text before the first quoted output, colon, comma or sentence break.
 func firstClause(text string) string {
-	for _, separator := range []string{": ", ", ", ". "} {
+	for _, separator := range []string{` after "`, ": ", ", ", ". "} {
 		text, _, _ = strings.Cut(text, separator)
 	}
 	return text

@@ -31,7 +31,9 @@ func TestDisasterTable(t *testing.T) {
 		{Spec: Spec{Disaster: "all-stopped"}, Folder: "run/all-stopped", Failure: "no space left"},
 	}
 	var text strings.Builder
-	if err := WriteDisasters(&text, NewSummary(drills, time.Second, Leftovers{}), []Skipped{{"power-lost", "needs root"}}); err != nil {
+	summary := NewSummary(drills, time.Second, Leftovers{})
+	summary.Scenarios = &ScenarioRun{Skipped: []SkippedScenario{{File: "power-lost", Reason: "needs root"}}}
+	if err := WriteDisasters(&text, summary); err != nil {
 		t.Fatal(err)
 	}
 	for _, want := range []string{

@@ -32,27 +32,30 @@ type KindSummary struct {
 func summarizeKinds(runs []RunSummary) []KindSummary {
 	summaries := []KindSummary{}
 	for _, kind := range kinds() {
-		summary := KindSummary{Kind: kind}
-		var recoveries []time.Duration
-		for _, run := range runs {
-			if run.Kind != kind {
-				continue
-			}
-			summary.add(run)
-			if run.Recovery > 0 && !run.continued {
-				recoveries = append(recoveries, run.Recovery)
-			}
-		}
-		if n := len(recoveries); n > 0 {
-			slices.Sort(recoveries)
-			summary.Median = (recoveries[(n-1)/2] + recoveries[n/2]) / 2
-			summary.Longest = recoveries[n-1]
-		}
+		summary := summarizeRuns(slices.DeleteFunc(slices.Clone(runs), func(run RunSummary) bool { return run.Kind != kind }))
+		summary.Kind = kind
 		if summary.Total() > 0 {
 			summaries = append(summaries, summary)
 		}
 	}
 	return summaries
+}
+
+// summarizeRuns returns the counts and the recovery times of the runs.
+func summarizeRuns(runs []RunSummary) (summary KindSummary) {
+	var recoveries []time.Duration
+	for _, run := range runs {
+		summary.add(run)
+		if run.Recovery > 0 && !run.continued {
+			recoveries = append(recoveries, run.Recovery)
+		}
+	}
+	if n := len(recoveries); n > 0 {
+		slices.Sort(recoveries)
+		summary.Median = (recoveries[(n-1)/2] + recoveries[n/2]) / 2
+		summary.Longest = recoveries[n-1]
+	}
+	return summary
 }
 
 // line returns the summary for the text form of a history.

@@ -28,6 +28,7 @@ func WriteHistoryHTML(w io.Writer, h History) error {
 		"minute": formatMinute,
 		"plural": func(n int, noun string) string { return pluralize(int64(n), noun) },
 		"prose":  prose,
+		"target": Target.text,
 		"time":   FormatDuration,
 	}
 	return writePage(w, historyTemplate, functions, newHistoryView(h))
@@ -39,14 +40,16 @@ type historyView struct {
 	From   time.Time // the first and last run that have a time
 	To     time.Time
 	Hosts  string
+	Runs   int
 	Tally  Tally // of all kinds
 	Kinds  []kindView
 	Charts *historyCharts // nil if no run has a time
 	Months []month        // newest first
 
-	Overall   *overallResult  // nil without scenarios
-	Scenarios []scenarioTable // Kinds excludes their runs
-	// IsOneRound is set if every run is the only one of a scenario, so that Scenarios shows them all.
+	Overall *overallResult // nil without named tests
+	Tests   []testTable
+	Scope   scope
+	// IsOneRound is set if Tests shows every run, so that the page needs no list of runs.
 	IsOneRound bool
 }
 
@@ -74,26 +77,39 @@ type month struct {
 func newHistoryView(h History) historyView {
 	v := historyView{Style: template.CSS(pageStyle + historyStyle)} //nolint:gosec // the style sheets are embedded and trusted
 	rows := make([]historyRow, len(h.Runs))
-	var hosts []string
 	for i, run := range h.Runs {
 		rows[i] = historyRow{RunSummary: run, ID: fmt.Sprintf("run-%d", i+1)}
 		v.Tally.add(run)
+	}
+	v.Months = groupByMonth(rows)
+	for _, summary := range h.kindsWithoutScenarios() {
+		v.Kinds = append(v.Kinds, newKindView(summary, rowsOf(rows, summary.Kind, "")))
+	}
+	v.addTests(h, rows)
+	if dated := datedRows(rows); len(dated) > 0 {
+		v.Charts = newHistoryCharts(dated, h.Scenarios)
+	}
+	v.describeRuns(h.batch, rows)
+	return v
+}
+
+// describeRuns sets the fields for the heading, which covers only the batch if there is one.
+func (v *historyView) describeRuns(b *batch, rows []historyRow) {
+	if b != nil {
+		_, rows = b.tests(nil)
+	}
+	var hosts []string
+	for _, run := range rows {
 		if run.Host != "" && !slices.Contains(hosts, run.Host) {
 			hosts = append(hosts, run.Host)
 		}
 	}
 	v.Hosts = describeHosts(hosts)
-	v.Months = groupByMonth(rows)
-	for _, summary := range h.kindsWithoutScenarios() {
-		v.Kinds = append(v.Kinds, newKindView(summary, rowsOf(rows, summary.Kind, "")))
-	}
-	v.addScenarios(h, rows)
+	v.Runs = len(rows)
 	if dated := datedRows(rows); len(dated) > 0 {
 		v.From = dated[0].At
 		v.To = dated[len(dated)-1].At
-		v.Charts = newHistoryCharts(dated, h.Scenarios)
 	}
-	return v
 }
 
 // newKindView returns the summary of the runs of one kind. There must be at least one run.

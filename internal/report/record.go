@@ -24,9 +24,7 @@ func (p Page) record() []fact {
 		{Label: "host", Value: r.Execution.Host},
 		{Label: "user", Value: r.Execution.User},
 		{Label: "etcd-drill version", Value: r.ToolVersion},
-	}, r.versionFacts(), r.scopeFacts(), r.digestFacts(),
-		scriptFacts("runbook", r.Scripts.Runbook), scriptFacts("backup command", r.Scripts.BackupCommand),
-		scriptFacts("restore command", r.Scripts.RestoreCommand))
+	}, r.versionFacts(), r.scopeFacts(), r.digestFacts(), r.scriptFacts())
 	return slices.DeleteFunc(facts, func(f fact) bool { return f.Value == "" })
 }
 
@@ -69,8 +67,14 @@ func (r Report) usedTestCluster() bool {
 	return started || r.Identity.NewCluster != 0 || r.Runbook != nil || r.Interrupted != nil
 }
 
-// scriptFacts returns the digests of a command's files.
-func scriptFacts(command string, files []ScriptFile) []fact {
+// scriptFacts returns the digests of the user's scripts.
+func (r Report) scriptFacts() []fact {
+	return slices.Concat(commandFacts("runbook", r.Scripts.Runbook), commandFacts("backup command", r.Scripts.BackupCommand),
+		commandFacts("restore command", r.Scripts.RestoreCommand))
+}
+
+// commandFacts returns the digests of a command's files.
+func commandFacts(command string, files []ScriptFile) []fact {
 	return mapSlice(files, func(file ScriptFile) fact {
 		return fact{
 			Label:    command + " SHA-256 (" + filepath.Base(file.Path) + ")",

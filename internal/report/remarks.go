@@ -1,7 +1,6 @@
 package report
 
 import (
-	"cmp"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -14,28 +13,31 @@ import (
 // remark is a note, a warning or an accepted finding, with the tests of a run that have it.
 type remark struct {
 	Text  string
-	Tests []string
+	Tests []string // without repetitions
+	count int      // of the drills that have it
 }
 
-// testName distinguishes the drill from the others of its run.
+// testName distinguishes the drill from the others of its run, or returns "".
 func (r Report) testName() string {
 	if r.Scenario != nil && r.Scenario.File != "" {
 		return filepath.Base(r.Scenario.File)
 	}
-	return cmp.Or(r.Spec.Disaster, fmt.Sprint("test ", r.Number))
+	return r.Spec.Disaster
 }
 
 // remarks returns each of the drills' texts once. Texts that differ only in their numbers count as one.
 func (s Summary) remarks(textsOf func(Report) []string) (remarks []remark) {
 	words := func(text string) string { return strings.Join(strings.FieldsFunc(text, unicode.IsDigit), "") }
+	index := map[string]int{}
 	for _, r := range s.Drills {
-		for _, text := range textsOf(r) {
-			i := slices.IndexFunc(remarks, func(other remark) bool { return words(other.Text) == words(text) })
-			if i < 0 {
+		for _, same := range groupBy(textsOf(r), words) {
+			i, found := index[words(same[0])]
+			if !found {
 				i = len(remarks)
-				remarks = append(remarks, remark{Text: oneLine(text)})
+				index[words(same[0])] = i
+				remarks = append(remarks, remark{Text: oneLine(same[0])})
 			}
-			if !slices.Contains(remarks[i].Tests, r.testName()) {
+			if remarks[i].count++; r.testName() != "" && !slices.Contains(remarks[i].Tests, r.testName()) {
 				remarks[i].Tests = append(remarks[i].Tests, r.testName())
 			}
 		}
@@ -46,8 +48,8 @@ func (s Summary) remarks(textsOf func(Report) []string) (remarks []remark) {
 // Where lists the tests that have the remark, or counts them.
 func (r remark) Where() string {
 	const maxListed = 3
-	if len(r.Tests) > maxListed {
-		return english.Plural(len(r.Tests), "test", "")
+	if len(r.Tests) > maxListed || len(r.Tests) == 0 {
+		return english.Plural(r.count, "test", "")
 	}
 	return strings.Join(r.Tests, ", ")
 }
@@ -65,9 +67,11 @@ func (s Summary) remarkLines() (lines []string) {
 
 // warningsWithoutSteps returns the warnings without their positions in a scenario.
 func (r Report) warningsWithoutSteps() []string {
-	r.Verdict.Hazards = slices.Clone(r.Verdict.Hazards)
-	for i, f := range r.Verdict.Hazards {
-		r.Verdict.Hazards[i].Text = withoutPart(f.Text, f.Parts.Step)
+	warnings := r.warnings()
+	for _, f := range r.Verdict.Hazards {
+		for i, text := range warnings {
+			warnings[i] = strings.Replace(text, f.Text, withoutPart(f.Text, f.Parts.Step), 1)
+		}
 	}
-	return r.warnings()
+	return warnings
 }

@@ -22,7 +22,8 @@ type ScenarioRun struct {
 	Hunt
 }
 
-// SkippedScenario is a scenario that the machine, the runtime or the etcd version does not support.
+// SkippedScenario is a scenario that the machine, the runtime or the etcd version does not support. File can also be the name of a
+// disaster or of a recovery method.
 type SkippedScenario struct {
 	File   string `json:"file"`
 	Reason string `json:"reason"`

@@ -104,7 +104,7 @@ func TestPageOfScenariosStartsWithTheResultAndTheFailures(t *testing.T) {
 		"stored runs":     {stored, inOrder("<strong>FAILED", "2 of 4 passed", "b.yaml", "d.yaml", "a.yaml", "c.yaml")},
 		"a failure":       {stored.EndingWith(summaryOf(drills[2:]...), 2), inOrder("<strong>FAILED", "d.yaml", "c.yaml", "other runs")},
 		"a known failure": {stored.EndingWith(known, 2), inOrder("<strong>PASSED", ">KNOWN<", "b.yaml", "a.yaml", "e.yaml", "d.yaml")},
-		"an interruption": {stored.EndingWith(summaryOf(drills[0]), 2), inOrder("<strong>NO VERDICT", "1 of 2 scenarios")},
+		"an interruption": {stored.EndingWith(summaryOf(drills[0]), 2), inOrder("<strong>NO VERDICT", "1 of 2 tests")},
 	} {
 		page := render(t, func(w io.Writer) error { return report.WriteHistoryHTML(w, c.history) })
 		if _, body, _ := strings.Cut(page, "<body"); !c.want.MatchString(body) || strings.Contains(body, "<h2>Runs") {

@@ -20,7 +20,7 @@ type Summary struct {
 	BackupFile string `json:"backupFile,omitempty"`
 	// Exploration is set if the drills were drawn at random.
 	Exploration *Exploration `json:"exploration,omitempty"`
-	// Scenarios is set if the drills are scenario files that were sharded, skipped or compared with known findings.
+	// Scenarios is set if scenario files were sharded, skipped or compared with known findings, or if a disaster was skipped.
 	Scenarios *ScenarioRun `json:"scenarios,omitempty"`
 }
 

@@ -17,10 +17,12 @@ import (
 
 // State is the state that all workflows share. It provides the default Judge and Report methods.
 type State struct {
-	Drill     *Drill
-	Recovery  Recovery
-	Verdict   verify.Verdict   // zero until the run has been judged
-	userCheck *report.OwnCheck // nil unless Options.Verify is set
+	Drill    *Drill
+	Recovery Recovery
+	Verdict  verify.Verdict // zero until the run has been judged
+	// DatabaseBytes is the size of the database from which the user's command has taken a backup, or 0.
+	DatabaseBytes int64
+	userCheck     *report.OwnCheck // nil unless Options.Verify is set
 
 	Fencing func() (verify.Verdict, error) // waits for the check that continues after an application's restore; otherwise nil
 }

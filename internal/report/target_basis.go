@@ -1,0 +1,147 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+)
+
+// This file says what a target was measured on. A time means little without the size of the data, and the loss in a rehearsal follows from
+// when the rehearsal took its backup.
+
+// hasGeneratedData reports whether the drill's cluster held no data of the user's.
+func (r Report) hasGeneratedData() bool {
+	return r.Backup == nil && r.Kind != KindObserve && r.Application == nil
+}
+
+// dataOrigin says where the drill's data came from.
+func (r Report) dataOrigin() string {
+	switch {
+	case r.Backup != nil:
+		return "your own backup"
+	case r.Kind == KindObserve:
+		return "the observed cluster's data"
+	case r.Application != nil:
+		return "your application's test data"
+	}
+	return "generated data"
+}
+
+// dataText returns the origin and the size of the data of drills that have the same origin.
+func dataText(drills []Report) string {
+	var sizes, keys []int64
+	for _, r := range drills {
+		sizes = append(sizes, r.DatabaseBytes)
+		if keys = append(keys, r.Verdict.Compared.Keys); r.Backup != nil {
+			sizes = append(sizes, r.Backup.SizeBytes)
+			keys = append(keys, r.Backup.Keys)
+		}
+	}
+	var parts []string
+	if text := rangeText(sizes, FormatSize); text != "" {
+		parts = append(parts, text)
+	}
+	if text := rangeText(keys, formatValue); text != "" && drills[0].Kind != KindObserve { // it compares only its own keys
+		parts = append(parts, text+" keys")
+	}
+	if parts == nil {
+		return drills[0].dataOrigin() + " of unknown size"
+	}
+	return drills[0].dataOrigin() + " (" + strings.Join(parts, ", ") + ")"
+}
+
+// rangeText formats the smallest and the largest of the values that are known, or returns "" if all are 0.
+func rangeText(values []int64, format func(int64) string) string {
+	values = slices.DeleteFunc(slices.Clone(values), func(value int64) bool { return value == 0 })
+	if len(values) == 0 {
+		return ""
+	}
+	return strings.Join(slices.Compact([]string{format(slices.Min(values)), format(slices.Max(values))}), " to ")
+}
+
+// basisOf says what a target was measured on, in drills that have the same origin of data.
+func basisOf(target string, drills []Report) string {
+	switch {
+	case target == TargetRTO:
+		return "a recovery of " + dataText(drills)
+	case drills[0].limitsBackupAge(target):
+		return "the age of your own backup"
+	case drills[0].Backup != nil:
+		return "the writes that your own backup lacks"
+	case drills[0].Kind == KindObserve:
+		return "the writes that the observed recovery lost"
+	}
+	return "the writes since this test's own backup. For the age of your backups, use `etcd-drill check --rpo`"
+}
+
+// basisTexts says what each of the drill's measured targets was measured on.
+func (r Report) basisTexts() (texts []string) {
+	measured := slices.DeleteFunc(r.setTargets(), func(t Target) bool { return t.Measured == nil })
+	for _, same := range groupBy(measured, func(t Target) string { return basisOf(t.Name, []Report{r}) }) {
+		labels := mapSlice(same, func(t Target) string { return targetLabel(t.Name) })
+		texts = append(texts, strings.Join(labels, " and ")+": "+basisOf(same[0].Name, []Report{r}))
+	}
+	return texts
+}
+
+// targetSummary is one target across several drills.
+type targetSummary struct {
+	Result Result
+	Goal   string // for example "RTO 5m"
+	Text   string // for example "met in 3 of 3 tests; at worst 2.5s"
+	Basis  string
+}
+
+// Label returns the display form of the result.
+func (t targetSummary) Label() string {
+	return map[Result]string{Passed: "MET", Failed: "MISSED", NoVerdict: "INCOMPLETE"}[t.Result]
+}
+
+// targetSummaries combines the targets that have the same limit and the same basis.
+func (s Summary) targetSummaries() (summaries []targetSummary) {
+	type held struct {
+		Target
+		by Report
+	}
+	var all []held
+	for _, r := range s.Drills {
+		all = append(all, mapSlice(r.setTargets(), func(t Target) held { return held{Target: t, by: r} })...)
+	}
+	for _, same := range groupBy(all, func(t held) string { return fmt.Sprint(t.Name, t.Wanted, t.by.dataOrigin()) }) {
+		results := mapSlice(same, func(t held) Result {
+			if t.Met && t.by.outcome() != verify.Intact { // a recovery that has failed meets no target
+				return NoVerdict
+			}
+			return t.result()
+		})
+		count := func(result Result) int {
+			return len(slices.DeleteFunc(slices.Clone(results), func(other Result) bool { return other != result }))
+		}
+		text := fmt.Sprintf("met in %d of %s", count(Passed), pluralize(int64(len(same)), "test"))
+		if n := count(Failed); n > 0 {
+			text += fmt.Sprintf(", missed in %d", n)
+		}
+		if n := count(NoVerdict); n > 0 {
+			text += fmt.Sprintf(", not recovered or not measured in %d", n)
+		}
+		if measured := slices.DeleteFunc(slices.Clone(same), func(t held) bool { return t.Measured == nil }); len(measured) > 0 {
+			worst := slices.MaxFunc(measured, func(a, b held) int { return cmp.Compare(*a.Measured, *b.Measured) })
+			text += "; at worst " + worst.measuredText()
+		}
+		summaries = append(summaries, targetSummary{
+			Result: WorstResult(results...),
+			Goal:   targetLabel(same[0].Name) + " " + same[0].wantedText(),
+			Text:   text,
+			Basis:  basisOf(same[0].Name, mapSlice(same, func(t held) Report { return t.by })),
+		})
+	}
+	return summaries
+}
+
+// targetLines returns the targets of all drills, for a closing table.
+func (s Summary) targetLines() []string {
+	return mapSlice(s.targetSummaries(), func(t targetSummary) string { return t.Goal + ": " + t.Text + ". Measured on " + t.Basis })
+}
