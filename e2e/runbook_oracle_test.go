@@ -185,7 +185,7 @@ func (o *oracle) hasOldID(ctx context.Context) bool {
 	return o.oldID == old
 }
 
-// environment returns the variables that docs/runbook.md promises.
+// environment returns the variables that docs/scripts.md promises.
 func (o *oracle) environment() []string {
 	env := []string{
 		"PATH=" + strings.Join([]string{o.binDir, filepath.Dir(suite.program), os.Getenv("PATH")}, string(os.PathListSeparator)),

@@ -16,7 +16,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// A restore is interrupted, and etcd is started on the partial data directory. The entries match the table in docs/runbook.md. If an entry
+// A restore is interrupted, and etcd is started on the partial data directory. The entries match the table in docs/mistakes.md. If an entry
 // fails because an unsafe state no longer occurs, etcd has been fixed and the table needs an update.
 //
 // Steps do not suffice, because they cannot interrupt a restore.

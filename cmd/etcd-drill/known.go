@@ -12,7 +12,7 @@ import (
 )
 
 func addKnownFlag(flags *pflag.FlagSet) {
-	flags.String("known", "", "file of known findings, which are reported but neither stop nor fail the test (see docs/report.md)")
+	flags.String("known", "", "file of known findings, which are reported but neither stop nor fail the test (see docs/findings.md)")
 	markAdvanced(flags, "known")
 }
 

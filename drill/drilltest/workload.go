@@ -28,7 +28,7 @@ func (c *Cluster) StartWorkload() {
 // step's target selected. A partition or a cut requires "partition" in Spec.Fault.
 //
 // Unlike [Cluster.Restore], "restore: nightly" does not bump the revision. For a bump, write "restore: {name: nightly, bump: 1000000000}".
-// The steps are listed in https://github.com/etcd-drill/etcd-drill/blob/main/docs/scenarios.md#steps.
+// The steps are listed in https://github.com/etcd-drill/etcd-drill/blob/main/docs/steps.md.
 //
 // Without StartWorkload, "restore" returns as soon as the data has been verified. Its fencing check continues in the background, and can
 // fail the next step or the end of the test.

@@ -22,7 +22,7 @@ const (
 	// warningLines is lower, because the faults and the misbehaving clients cause many warnings in every rehearsal.
 	warningLines = 3
 	// stepsManual is for the readers of a bug report, who may not have etcd-drill.
-	stepsManual = "https://github.com/etcd-drill/etcd-drill/blob/main/docs/scenarios.md"
+	stepsManual = "https://github.com/etcd-drill/etcd-drill/blob/main/docs/steps.md"
 )
 
 func (g *group) issuePath() string {

@@ -37,7 +37,7 @@ const (
 )
 
 func TestReferenceIsComplete(t *testing.T) {
-	reference, err := os.ReadFile("../../docs/report.md")
+	reference, err := os.ReadFile("../../docs/findings.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -49,7 +49,7 @@ func TestReferenceIsComplete(t *testing.T) {
 		section, _, _ = strings.Cut(section, "\n## ")
 		for _, name := range names {
 			if !regexp.MustCompile("(?m)^\\|[^|]*`" + name + "`").MatchString(section) {
-				t.Errorf("docs/report.md has no row for %q under %q", name, heading)
+				t.Errorf("docs/findings.md has no row for %q under %q", name, heading)
 			}
 		}
 	}

@@ -46,7 +46,7 @@ func (c *backupCheck) blameTLS(failure string, logs ...[]byte) error {
 	if c.Drill.Security() == nil {
 		return nil
 	}
-	remedy := "Make the script use the certificates that docs/runbook.md describes"
+	remedy := "Make the script use the certificates that docs/scripts.md describes"
 	if !c.Drill.Spec().Auth { // etcd-drill needs a certificate to log in
 		remedy += ", or add --tls=false, which lets other users of this machine read the backup"
 	}
