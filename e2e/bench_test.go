@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	. "github.com/onsi/ginkgo/v2"
@@ -117,7 +118,9 @@ var _ = Describe("a benchmark", Label("bench", "etcd", "command:bench"), func() 
 			Expect(os.Mkdir(filepath.Join(u.home, build), 0o700)).To(Succeed())
 			Expect(os.Symlink(installEmbeddedEtcd(), filepath.Join(u.home, build, "bin"))).To(Succeed())
 		}
-		p := u.run("bench", append(readmeArgs("bench")[1:], "--sizes", "1MiB", "--members", "1", "--count", "4", "--max-slowdown", "100000%")...)
+		args := readmeArgs("bench")[1:]
+		args[slices.Index(args, "--max-slowdown")+1] = "100000%"
+		p := u.run("bench", append(args, "--sizes", "1MiB", "--members", "1", "--count", "4")...)
 		p.expectExit(ctx, 0)
 		Expect(p.Out).To(gbytes.Say(`(?s)/members=1/etcd=base 1 .*/members=1/etcd=pr 1 `))
 		Expect(p.benchmark().Comparisons).To(HaveExactElements(HaveField("Result", report.Passed)))

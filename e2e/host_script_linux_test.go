@@ -87,7 +87,7 @@ exits 64 check backup.db --runbook ./harmless.sh
 		Expect(onHostWithOwnEtcd(ctx, `
 mkdir share; cp backup.db share
 printf '#!/bin/sh\nmkdir $DRILL_STORE/share; mount --bind /run/work/share $DRILL_STORE/share; exit 1\n' >save.sh; chmod +x save.sh
-printf 'members: 1\nkeys: 10\nsteps: [{backup: a}]\n' >s.yaml
+printf 'members: 1\nkeys: 10\nsteps: [{backup: a}, {restore: a}]\n' >s.yaml
 exits 1 rehearse --scenario s.yaml --backup-command ./save.sh --keep none >&2
 [ -e share/backup.db ]`)).To(And(MatchRegexp(`still mounted at \S+/store/share,`), Not(ContainSubstring("rm -r"))))
 	})

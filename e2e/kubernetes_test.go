@@ -222,7 +222,7 @@ resources: [{resources: [secrets], providers: [{aescbc: {keys: [{name: k, secret
 	})
 
 	It("detects stale kube-apiserver responses after a restore without a bump", func(ctx SpecContext) {
-		p := processUser().run("rehearse", "--kubernetes")
+		p := processUser().run("rehearse", "--kubernetes", "--no-bump")
 		p.expectExit(ctx, 1)
 		after := p.report().APIServer.After
 		Expect(after.Lost).To(ConsistOf(rehearsalConfigMaps("created")))
@@ -233,7 +233,7 @@ resources: [{resources: [secrets], providers: [{aescbc: {keys: [{name: k, secret
 	})
 
 	It("finds no difference after a restore with a bumped revision", func(ctx SpecContext) {
-		p := processUser().run("rehearse", "--kubernetes", "--bump-revision", "1000000000")
+		p := processUser().run("rehearse", "--kubernetes")
 		p.expectExit(ctx, 0)
 		Expect(stdoutOf(p)).To(MatchRegexp(`Kubernetes\? +YES `))
 		Expect(p.report().APIServer.After).To(And(

@@ -87,17 +87,4 @@ var _ = Describe("restore-corrupt with the user's commands", Label("etcd", "scen
 		Entry("has no verdict after a timeout", savePlain, givesUp, 2, "is not a refusal"),
 		Entry("has no verdict if the script always fails", Label("full"), savePlain, "exit 1", 2, "refused an intact copy"),
 	)
-
-	DescribeTable("in the built-in file", Label("full"),
-		func(ctx SpecContext, restore, warning string) {
-			u := processUser()
-			run := u.run("rehearse", append(commands(u, savePlain, restore), "--scenario", "builtin/recovery/corrupt-backup.yaml")...)
-			run.expectExit(ctx, 0)
-			run.expectNothingLeft(ctx)
-			Expect(run.Out).To(gbytes.Say("Warning: .*" + warning))
-			Expect(run.report().Scenario.Steps).To(HaveEach(HaveField("Missed", "")))
-		},
-		Entry("warns of a script that skips the hash check", unchecked, "accepted a backup with a wrong checksum"),
-		Entry("warns of a script that hangs", restore+" || sleep 3600", "is not a refusal"),
-	)
 })

@@ -39,21 +39,20 @@ var _ = Describe("rehearse with the user's backup and restore commands", func() 
 		run.expectNothingLeft(ctx)
 		return run
 	}
-	warning := func(text string) types.GomegaMatcher {
-		return ContainElement(HaveField("Text", ContainSubstring(text)))
-	}
+	note := func(text string) types.GomegaMatcher { return ContainElement(ContainSubstring(text)) }
 
 	DescribeTable("passes the manual's scripts with the built-in files", Label("full"),
-		func(ctx SpecContext, turn int, save, restore string) {
+		func(ctx SpecContext, turn, files int, save, restore string) {
 			takeTurns(turn, 3)
 			run := withDeltaTool(newUser()).run("rehearse", commands(save, restore)...)
 			run.expectExit(ctx, 0)
-			Expect(filepath.Glob(filepath.Join(run.out, "*", "report.json"))).To(HaveLen(8))
+			Expect(filepath.Glob(filepath.Join(run.out, "*", "report.json"))).To(HaveLen(files))
+			Expect(string(run.Out.Contents())).NotTo(ContainSubstring("Warning"))
 			run.expectNothingLeft(ctx)
 		},
-		Entry("for a snapshot", 0, "save.sh", "restore-member.sh"),
-		Entry("with a bump", 1, "save.sh", "restore-with-bump.sh"),
-		Entry("for deltas", 2, "save-deltas.sh", "restore-deltas.sh"),
+		Entry("for a snapshot", 0, 9, "save.sh", "restore-member.sh"),
+		Entry("with a bump", 1, 9, "save.sh", "restore-with-bump.sh"),
+		Entry("for deltas", 2, 8, "save-deltas.sh", "restore-deltas.sh"),
 	)
 
 	It("waits for deltas, and says how far they reach", func(ctx SpecContext) {
@@ -61,30 +60,29 @@ var _ = Describe("rehearse with the user's backup and restore commands", func() 
 		recovered := run.report().Scenario.Recoveries()[0]
 		Expect(recovered.DeltaRevisions).To(And(BeNumerically(">", 50), Equal(recovered.LaterRevisions)))
 		Expect(run.Out).To(gbytes.Say(`revisions after the backup: \d+ of \d+ restored from deltas`))
-		Expect(run.report().Verdict.Hazards).To(And(warning("lost changes to users and roles"), Not(warning("no delta"))))
+		Expect(run.report().Verdict.Notes).To(And(note("lost changes to users and roles"), Not(note("deltas"))))
 	})
 
 	DescribeTable("says why no delta was tested",
-		func(ctx SpecContext, background, steps, reason string, least, most time.Duration) {
+		func(ctx SpecContext, background string, exit int, reason string, least, most time.Duration) {
 			u := processUser()
 			save := script(u, "save.sh", example("save.sh")+"\n"+background)
-			run := u.runSteps("backup: a; request: key-put; "+steps+"; restore: a",
+			run := u.runSteps("backup: a; request: key-put; wait: deltas; restore: a",
 				"--backup-command", save, "--restore-command", example("restore-member.sh"), "--members", "1")
-			run.expectExit(ctx, 0)
-			Expect(run.report().Verdict.Hazards).To(warning("no delta was tested: " + reason))
+			run.expectExit(ctx, exit)
+			Expect(run.Out).To(gbytes.Say(reason))
 			Expect(run.report().Scenario.Steps[2].Duration).To(And(BeNumerically(">=", least), BeNumerically("<", most)))
 		},
-		Entry("without a process", "", "wait: deltas", "save.sh has no process running", time.Duration(0), 30*time.Second),
-		Entry("without the step", "sleep 3600 &", "wait: 1ms", "save.sh left a process running, but no step", time.Duration(0), time.Minute),
-		Entry("if the restore ignores them", `(sleep 5; touch "$DRILL_STORE/delta"; sleep 3600) &`, "wait: deltas",
-			"the backup's directory changed", 2*time.Second, 30*time.Second),
-		Entry("if none is saved", Label("full"), "sleep 3600 &", "wait: deltas",
+		Entry("without a process", "", 0, "save.sh has no process running", time.Duration(0), 30*time.Second),
+		Entry("if the restore ignores them", `(sleep 5; touch "$DRILL_STORE/delta"; sleep 3600) &`, 2,
+			"restore-member.sh restored no delta", 2*time.Second, 30*time.Second),
+		Entry("if none is saved", Label("full"), "sleep 3600 &", 0,
 			"save.sh left a process running, but the backup's directory did not change", 30*time.Second, time.Minute),
 	)
 
-	It("warns of a wait for deltas without a command", Label("full"), func(ctx SpecContext) {
+	It("notes a wait for deltas without a command", Label("full"), func(ctx SpecContext) {
 		run := builtin(ctx, processUser(), "deltas.yaml", nil)
-		Expect(run.Out).To(gbytes.Say("no delta was tested"))
+		Expect(run.Out).To(gbytes.Say("deltas were not tested"))
 	})
 
 	It("restores the same backup again, although its process has recorded the next cluster", func(ctx SpecContext) {
@@ -95,7 +93,7 @@ while sleep 0.1; do date >>"$DRILL_STORE/deltas"; done &`)
 [ ! -f restored ] || { size=$(wc -c <"$DRILL_STORE/deltas"); sleep 1; [ "$size" = "$(wc -c <"$DRILL_STORE/deltas")" ]; }
 touch restored`)
 		run := builtin(ctx, u, "same-backup-twice.yaml", []string{"--backup-command", save, "--restore-command", restore})
-		Expect(run.report().Verdict.Hazards).To(warning("the revision went back"))
+		Expect(run.report().Verdict.Notes).To(note("did not bump the revision"))
 	})
 
 	It("never rewinds the revision with the manual's bump", Label("full"), func(ctx SpecContext) {

@@ -6,7 +6,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
@@ -131,7 +130,7 @@ ls "$DRILL_STORE"/*.db | sort -r | tail -n +2 | xargs -r rm`,
 			Expect(run.Out).To(gbytes.Say("old member fenced off"))
 			logs := 0
 			everyFile(run.out, func(path string, _ fs.FileInfo) {
-				if filepath.Base(filepath.Dir(path)) == "logs" && strings.HasPrefix(filepath.Base(path), "m") {
+				if filepath.Base(path) == "etcd.log" {
 					logs++
 					Expect(string(must(os.ReadFile(path)))).NotTo(ContainSubstring(address), path)
 				}

@@ -54,9 +54,10 @@ var _ = Describe("observe evaluates an external recovery", Label("cli", "etcd", 
 			wantOutput: "PASSED(?s:.*)" + noLoss,
 		}),
 		Entry("restores one member under its old ID and adds the others as new members", Label("full"), procedure{
-			before:     "stop a b c; rm -r *.etcd; members=a; start a; add b c; put c /mine",
-			script:     "on a snapshot save snapshot.db; stop a b c; members=a; restore snapshot.db a; start a; add b c",
-			wantOutput: "PASSED(?s:.*)Warning: .*restored with its old ID",
+			before: "stop a b c; rm -r *.etcd; members=a; start a; add b c; put c /mine",
+			script: "on a snapshot save snapshot.db; stop a b c; members=a; restore snapshot.db a; start a; add b c",
+			code:   1, wantOutput: "FAILED(?s:.*)restored with its old ID",
+			condition: verify.ConditionReusedID,
 		}),
 		Entry("restores with the old token", procedure{
 			script: "on a snapshot save snapshot.db; stop a b c; restore snapshot.db a b c; start a b c",

@@ -86,7 +86,7 @@ const sufficientBump = 1_000_000
 func expectMissedEvents(verdict drill.Verdict, watching *drill.Watching) {
 	GinkgoHelper()
 	Expect(verdict).To(BeIntact(), "the data should be intact although the watchers miss events")
-	Expect(verdict.Hazards).To(HaveLen(4), "the 3 watchers and the informer should each be reported")
+	Expect(verdict.Notes).To(HaveLen(4), "the 3 watchers and the informer should each be reported")
 	for _, seen := range watching.Seen {
 		Expect(seen.Cancelled).To(BeZero(), seen.Name)
 		Expect(seen.Last).To(BeNumerically(">", verdict.RestorePoint), seen.Name)
@@ -100,7 +100,7 @@ func expectMissedEvents(verdict drill.Verdict, watching *drill.Watching) {
 func expectCancelled(verdict drill.Verdict, watching *drill.Watching) {
 	GinkgoHelper()
 	Expect(verdict).To(BeIntact())
-	Expect(verdict.Hazards).To(BeEmpty())
+	Expect(verdict.Notes).To(BeEmpty())
 	Expect(watching.Seen).To(HaveLen(4))
 	Expect(watching.Seen).To(HaveEach(And(
 		HaveField("Cancelled", verdict.RestorePoint+sufficientBump), HaveField("Differences", BeZero()))))

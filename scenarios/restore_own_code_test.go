@@ -20,6 +20,7 @@ var _ = Describe("a distribution's own restore code", Label("etcd", "disaster:lo
 		spec := drill.DefaultSpec()
 		spec.Keys = 300
 		spec.Workers = 4
+		spec.Known = "- {kind: stale-id, reason: The distribution deletes the old members' data.}"
 		etcd := drilltest.Start(drilltest.WithContext(ctx, GinkgoTB()), spec)
 		if etcd.Report().Runtime.Name == "kube" {
 			Skip("the user's code needs local processes or containers")
@@ -47,6 +48,6 @@ var _ = Describe("a distribution's own restore code", Label("etcd", "disaster:lo
 		etcd.RestoreWithoutBump(nightly)
 		Expect(etcd).To(HaveIntactKeyspace())
 		Expect(HaveFreshClusterID().Match(etcd)).To(BeFalse())
-		Expect(etcd.Finish().Verdict.Hazards).To(ContainElement(HaveField("Text", ContainSubstring("reused the ID"))))
+		Expect(etcd.Finish().Verdict.Known).To(ConsistOf(HaveField("Text", ContainSubstring("reused the ID"))))
 	})
 })

@@ -94,7 +94,7 @@ func TestAnOverwrittenKeyIsComparedUnlessItWasCompacted(t *testing.T) {
 	putAndCompact(t, etcd, "account", "closed", true)
 	etcd.Do("stop: all")
 	etcd.Heal()
-	g.Expect(etcd.Report().Verdict.Hazards).To(gomega.ContainElement(gomega.HaveField("Text", gomega.ContainSubstring("not be compared"))))
+	g.Expect(etcd.Report().Verdict.Notes).To(gomega.ContainElement(gomega.ContainSubstring("not be compared")))
 
 	putAndCompact(t, etcd, "account", "balance-100", false)
 	etcd.Do("restart: all")

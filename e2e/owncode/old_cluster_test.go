@@ -27,9 +27,7 @@ func doAll(etcd *drilltest.Cluster, steps string) {
 	}
 }
 
-func warnOf(text string) OmegaMatcher {
-	return ContainElement(HaveField("Text", ContainSubstring(text)))
-}
+func note(text string) OmegaMatcher { return ContainElement(ContainSubstring(text)) }
 
 func connect(t *testing.T, etcd *drilltest.Cluster) *clientv3.Client {
 	config := etcd.Config()
@@ -72,7 +70,7 @@ func TestCorrectDataMatchesTheOldCluster(t *testing.T) {
 		name    string
 		restore func(context.Context, request) error
 		steps   string
-		warning string
+		note    string
 	}{
 		{"compaction", restoreThrough(applyDeltas), "backup: a; writes: 300; compact; writes: 50; wipe: all; restore: a", ""},
 		{"corrupt WAL", restoreThrough(applyDeltas), "backup: a; writes: 100; damage-log: all; restore: a", ""},
@@ -97,8 +95,8 @@ func TestCorrectDataMatchesTheOldCluster(t *testing.T) {
 			etcd.UseRestore(c.restore)
 			etcd.StartWorkload()
 			doAll(etcd, c.steps)
-			if warnings := etcd.Finish().Verdict.Hazards; c.warning != "" {
-				NewWithT(t).Expect(warnings).To(warnOf(c.warning))
+			if notes := etcd.Finish().Verdict.Notes; c.note != "" {
+				NewWithT(t).Expect(notes).To(note(c.note))
 			}
 		})
 	}
@@ -187,7 +185,7 @@ func TestRevokedRoleThatReturnsIsALostWrite(t *testing.T) {
 
 	g := NewWithT(t)
 	verdict := etcd.Finish().Verdict
-	g.Expect(verdict.Hazards).To(warnOf(`access that was revoked may have returned: user "etcd-drill-scenario" has the roles`))
+	g.Expect(verdict.Notes).To(note(`access that was revoked may have returned: user "etcd-drill-scenario" has the roles`))
 	g.Expect(verdict.Loss.Auth).To(BeEquivalentTo(1))
 	g.Expect(verdict.Loss.Writes).To(BeNumerically(">=", 1))
 	g.Expect(verdict.Loss.Window).To(BeNumerically(">=", time.Second))
@@ -234,7 +232,7 @@ func TestUsersThatChangeDuringTheBackup(t *testing.T) {
 	})
 	etcd.UseRestore(restore)
 	etcd.RestoreWithoutBump(etcd.Backup())
-	NewWithT(t).Expect(etcd.Finish().Verdict.Hazards).To(warnOf("lost changes to users and roles"))
+	NewWithT(t).Expect(etcd.Finish().Verdict.Notes).To(note("lost changes to users and roles"))
 }
 
 func TestDroppedAlarmIsAWarning(t *testing.T) {
@@ -244,5 +242,5 @@ func TestDroppedAlarmIsAWarning(t *testing.T) {
 	etcd.UseRestore(restoreAndEdit(emptyBucket("alarm")))
 	etcd.StartWorkload()
 	doAll(etcd, "request: alarm-nospace; backup: a; restore: a")
-	NewWithT(t).Expect(etcd.Finish().Verdict.Hazards).To(warnOf("lacks the backup's NOSPACE alarm"))
+	NewWithT(t).Expect(etcd.Finish().Verdict.Hazards).To(ContainElement(HaveField("Text", ContainSubstring("lacks the backup's NOSPACE alarm"))))
 }

@@ -47,7 +47,7 @@ func testOwnPeerURL(t *testing.T, members int, isSecure bool, scheme string) {
 	if etcdtest.TestsAll() {
 		doAll(etcd, "kill: all; heal: all") // the members read the URL from their files
 	}
-	g.Expect(etcd.Finish().Verdict.Hazards).To(warnOf(url))
+	g.Expect(etcd.Finish().Verdict.Notes).To(note(url))
 	g.Expect(wasContacted.Load()).To(BeFalse())
 }
 
