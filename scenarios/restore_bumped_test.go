@@ -50,7 +50,7 @@ var _ = Describe("all killed, revision bumped", Label("etcd", "disaster:all-kill
 - writes: 100
 - kill: all
 - restore: {name: nightly, bump: 1}`
-			verdict := runDrill(ctx, completed(withFault(drill.Spec{Members: 1, Scenario: steps}))).Verdict
+			verdict := runDrill(ctx, completed(withFault(drill.Spec{Members: 1, Lose: faults.Quorum, Scenario: steps}))).Verdict
 			Expect(verdict).To(BeDamaged(WithFinding(drill.Rewound, "")))
 			Expect(verdict.Findings).To(HaveLen(1), "there should be no other finding")
 			Expect(verdict.Claims).To(ContainElement(And(HaveField("Name", "members"), HaveField("State", "proved"))))

@@ -1,7 +1,6 @@
 package scenarios_test
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 
@@ -59,7 +58,7 @@ var _ = Describe("an interrupted restore", Label("etcd", "disaster:interrupted-r
 	)
 
 	It("leaves no unsafe state with --force-new-cluster", Label("size:3", "full"), func(ctx SpecContext) {
-		s := drill.Spec{Interrupt: spec.InterruptRestore, Members: 3, Fault: "kill", Route: recovery.RouteForce, Lose: faults.Quorum}
+		s := drill.Spec{Interrupt: spec.InterruptRestore, Members: 3, Fault: "kill", Route: recovery.RouteForce}
 		Expect(runInterrupted(ctx, s)).To(BeIntact())
 	})
 })
@@ -69,7 +68,7 @@ func runInterrupted(ctx SpecContext, s drill.Spec) drill.Verdict {
 	GinkgoHelper()
 	skipUnlessProcesses()
 	skipUnlessSupported(ctx, faults.LosePower(faults.All)) // interruptions also need fault-injecting disks
-	s.Lose = cmp.Or(s.Lose, faults.All)
+	s.Lose = faults.Quorum                                 // the default
 	s.Keys = 100
 	return runDrill(ctx, completed(s)).Verdict
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/drill"
 	"github.com/etcd-drill/etcd-drill/drill/drilltest"
 	. "github.com/etcd-drill/etcd-drill/drill/matchers"
+	"github.com/etcd-drill/etcd-drill/faults"
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
@@ -69,7 +70,7 @@ var _ = Describe("quorum killed in the middle of an upgrade", Label(
 
 // onBuilds returns the spec of a cluster that starts on the first etcd build, and that steps can upgrade through the others.
 func onBuilds(members int, builds ...string) drill.Spec {
-	spec := completed(withFault(drill.Spec{Members: members}))
+	spec := completed(withFault(drill.Spec{Members: members, Lose: faults.Quorum}))
 	spec.Etcd = builds[0]
 	spec.IntermediateEtcd = strings.Join(builds[1:len(builds)-1], ",")
 	spec.RestoreEtcd = builds[len(builds)-1]

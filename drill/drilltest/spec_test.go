@@ -86,16 +86,10 @@ func TestAHealThatStartsNoMemberHasAWarning(t *testing.T) {
 	NewWithT(t).Expect(output).To(gbytes.Say(`warning: step 2 \(heal: all\): this step starts no member`))
 }
 
-func TestATestWithoutFinishLogsTheWarningsOfItsReport(t *testing.T) {
+func TestAFunctionThatWasNeverCalledHasNoVerdict(t *testing.T) {
 	etcdtest.SkipIfShort(t)
-	spec := singleMemberSpec()
-	spec.RestoreCommand = "true"
-	output := gbytes.NewBuffer()
-	t.Run("unused function", func(t *testing.T) {
-		etcd := drilltest.Start(outputRecorder{TB: t, output: output}, spec)
-		etcd.UseRestore(func(context.Context, drilltest.RestoreRequest) error { return nil })
-		etcd.Backup()
-	})
-	NewWithT(t).Expect(string(output.Contents())).To(And(
-		ContainSubstring("warning: Spec.RestoreCommand has no effect"), ContainSubstring("warning: your restore function was not tested")))
+	etcd := drilltest.Start(&fatalRecorder{TB: t}, singleMemberSpec())
+	etcd.UseRestore(func(context.Context, drilltest.RestoreRequest) error { return nil })
+	etcd.Backup()
+	NewWithT(t).Expect(failureOf(func() { etcd.Finish() })).To(ContainElement(ContainSubstring("your restore function was not tested")))
 }

@@ -2,10 +2,12 @@ package owncode_test
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -115,7 +117,7 @@ func script(t *testing.T, text string) string {
 }
 
 // run returns the report of a test with the defect in a function, a command or a runbook.
-func (d defect) run(t *testing.T, form string, spec drill.Spec) drill.Report {
+func (d defect) run(t *testing.T, form string, spec drill.Spec) (result drill.Report) {
 	t.Helper()
 	command := fmt.Sprintf("%s=%s %s", envDefect, shell.Escape(d.name), shell.Escape(must(os.Executable())))
 	switch form {
@@ -138,9 +140,12 @@ func (d defect) run(t *testing.T, form string, spec drill.Spec) drill.Report {
 		spec.Runbook = script(t, fmt.Sprintf(runbookScript, command))
 	}
 	spec.BackupCommand = script(t, saveScript)
-	report, err := drill.Rehearse(t.Context(), spec, drill.Options{Folder: filepath.Join(t.TempDir(), "run")})
-	t.Log(err)
-	return report
+	message := failureOf(func() { result = drilltest.Run(failing{t}, spec) })
+	t.Log(message)
+	if dir := regexp.MustCompile(`Report: (.*)/report.html`).FindStringSubmatch(message); dir != nil {
+		must(0, json.Unmarshal(must(os.ReadFile(filepath.Join(dir[1], "report.json"))), &result))
+	}
+	return result
 }
 
 func TestGeneratedDefectsFailUnlessTheyAreKnown(t *testing.T) {

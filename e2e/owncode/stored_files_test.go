@@ -26,6 +26,7 @@ func TestWALsAreCopiedOnlyForTheUsersCode(t *testing.T) {
 	etcd.UseBackup(save)
 	etcd.Do("wipe: m2")
 	g.Expect(copies).To(BeADirectory())
+	etcd.Restore(etcd.Backup()) // code that no restore uses has no verdict
 }
 
 func TestEvidenceHasNoValueOrPasswordHash(t *testing.T) {

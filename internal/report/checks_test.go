@@ -4,8 +4,11 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
+
+	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
 // verifyConstants returns the first submatch of every match of the pattern in the source of package verify.
@@ -47,7 +50,7 @@ func TestReferenceIsComplete(t *testing.T) {
 	} {
 		_, section, _ := strings.Cut(string(reference), "\n## "+heading+"\n")
 		section, _, _ = strings.Cut(section, "\n## ")
-		for _, name := range names {
+		for _, name := range slices.DeleteFunc(names, func(name string) bool { return name == string(verify.Hazard) }) { // not a failure
 			if !regexp.MustCompile("(?m)^\\|[^|]*`" + name + "`").MatchString(section) {
 				t.Errorf("docs/findings.md has no row for %q under %q", name, heading)
 			}

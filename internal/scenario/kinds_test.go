@@ -73,10 +73,10 @@ func TestEveryVerbIsInTheTable(t *testing.T) {
 }
 
 func TestEveryStepIsDocumented(t *testing.T) {
-	manual := readFile(t, "../../docs/scenarios.md")
+	manual := readFile(t, "../../docs/steps.md")
 	for _, k := range kinds {
 		if k.verb != Inject && !strings.Contains(manual, "`"+string(k.verb)+": ") && !strings.Contains(manual, "`"+string(k.verb)+"`") {
-			t.Errorf("docs/scenarios.md lacks the step %s", k.verb)
+			t.Errorf("docs/steps.md lacks the step %s", k.verb)
 		}
 	}
 }
