@@ -2,12 +2,10 @@ package owncode_test
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -19,7 +17,6 @@ import (
 	"github.com/etcd-drill/etcd-drill/drill"
 	"github.com/etcd-drill/etcd-drill/drill/drilltest"
 	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
-	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
@@ -117,9 +114,9 @@ func script(t *testing.T, text string) string {
 }
 
 // run returns the report of a test with the defect in a function, a command or a runbook.
-func (d defect) run(t *testing.T, form string, spec drill.Spec) (result drill.Report) {
+func (d defect) run(t *testing.T, form string, spec drill.Spec) drill.Report {
 	t.Helper()
-	command := fmt.Sprintf("%s=%s %s", envDefect, shell.Escape(d.name), shell.Escape(must(os.Executable())))
+	command := fmt.Sprintf("%s=%q %q", envDefect, d.name, must(os.Executable()))
 	switch form {
 	case "function":
 		etcd := drilltest.Start(failing{t}, spec)
@@ -140,13 +137,13 @@ func (d defect) run(t *testing.T, form string, spec drill.Spec) (result drill.Re
 		spec.Runbook = script(t, fmt.Sprintf(runbookScript, command))
 	}
 	spec.BackupCommand = script(t, saveScript)
-	message := failureOf(func() { result = drilltest.Run(failing{t}, spec) })
-	t.Log(message)
-	if dir := regexp.MustCompile(`Report: (.*)/report.html`).FindStringSubmatch(message); dir != nil {
-		must(0, json.Unmarshal(must(os.ReadFile(filepath.Join(dir[1], "report.json"))), &result))
-	}
-	return result
+	return drilltest.Run(logging{t}, spec)
 }
+
+// logging turns an error into a log line.
+type logging struct{ testing.TB }
+
+func (l logging) Error(args ...any) { l.Log(args...) }
 
 func TestGeneratedDefectsFailUnlessTheyAreKnown(t *testing.T) {
 	etcdtest.SkipIfShort(t)
