@@ -26,7 +26,7 @@ type defect struct {
 	restore  func(context.Context, request) error
 	steps    string
 	disaster string // for a runbook; empty if the mistake does not apply to one
-	kinds    []verify.Kind
+	kind     verify.Kind
 	// endsScenario is set if the restored files differ from the old cluster's, so that no member starts on them.
 	endsScenario bool
 }
@@ -36,23 +36,23 @@ func defects() []defect {
 	return []defect{
 		{
 			name: "skipped hash check", restore: restoreUnchecked,
-			steps: "backup: a; restore-corrupt: a; restore: a", kinds: []verify.Kind{verify.AcceptsCorrupt},
+			steps: "backup: a; restore-corrupt: a; restore: a", kind: verify.AcceptsCorrupt,
 		},
 		{
 			name: "repeated token", restore: restoreChanged(func(r *request) { r.Token = "restored" }),
-			steps: restoreTwice, disaster: "second-restore", kinds: []verify.Kind{verify.StaleID},
+			steps: restoreTwice, disaster: "second-restore", kind: verify.StaleID,
 		},
 		{
 			name: "fixed bump", restore: restoreChanged(func(r *request) { r.Bump = 1_000_000 }),
-			steps: sameTwice, disaster: "second-restore", kinds: []verify.Kind{verify.Rewound},
+			steps: sameTwice, disaster: "second-restore", kind: verify.Rewound,
 		},
 		{
 			name: "no leases", restore: restoreAndEdit(emptyBucket("lease")),
-			steps: restoreOnce, disaster: "all-wiped", kinds: []verify.Kind{verify.LostLeases}, endsScenario: true,
+			steps: restoreOnce, disaster: "all-wiped", kind: verify.LostLeases, endsScenario: true,
 		},
 		{
 			name: "write only in the WAL", restore: restoreWithUnflushedWrite,
-			steps: "writes: pause; backup: a; restore: a", disaster: "one-member", kinds: []verify.Kind{verify.Phantom}, endsScenario: true,
+			steps: "writes: pause; backup: a; restore: a", disaster: "one-member", kind: verify.Phantom, endsScenario: true,
 		},
 	}
 }
@@ -176,11 +176,10 @@ func testDefect(t *testing.T, seed uint64) {
 	g := NewWithT(t)
 	failed := d.run(t, form, spec)
 	g.Expect(failed.Verdict.Outcome).To(Equal(drill.Damaged))
-	g.Expect(failed.Verdict.Findings[0].Kind).To(BeElementOf(d.kinds))
+	g.Expect(failed.Verdict.Findings).To(ContainElement(HaveField("Kind", d.kind)))
 
-	kind := failed.Verdict.Findings[0].Kind
-	spec.Known = fmt.Sprintf("- {kind: %s, reason: accepted for this test}", kind)
-	if verify.ConcernsKeys(kind) {
+	spec.Known = fmt.Sprintf("- {kind: %s, reason: accepted for this test}", d.kind)
+	if verify.ConcernsKeys(d.kind) {
 		g.Expect(spec.Check()).To(MatchError(drill.ErrUsage))
 		return
 	}
@@ -189,5 +188,5 @@ func testDefect(t *testing.T, seed uint64) {
 		g.Expect(known.Verdict.Outcome).To(Equal(drill.Damaged), "the rest of the scenario was not tested")
 		return
 	}
-	g.Expect(known.Verdict).To(And(HaveField("Outcome", drill.Intact), HaveField("Known", ConsistOf(HaveField("Kind", kind)))))
+	g.Expect(known.Verdict).To(And(HaveField("Outcome", drill.Intact), HaveField("Known", ConsistOf(HaveField("Kind", d.kind)))))
 }
