@@ -242,5 +242,6 @@ func TestDroppedAlarmIsAWarning(t *testing.T) {
 	etcd.UseRestore(restoreAndEdit(emptyBucket("alarm")))
 	etcd.StartWorkload()
 	doAll(etcd, "request: alarm-nospace; backup: a; restore: a")
-	NewWithT(t).Expect(etcd.Finish().Verdict.Hazards).To(ContainElement(HaveField("Text", ContainSubstring("lacks the backup's NOSPACE alarm"))))
+	warnings := etcd.Finish().Verdict.Hazards
+	NewWithT(t).Expect(warnings).To(ContainElement(HaveField("Text", ContainSubstring("lacks the backup's NOSPACE alarm"))))
 }
