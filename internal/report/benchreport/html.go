@@ -127,7 +127,7 @@ func (v view) plotHeader() (lines []plotLine) {
 			lines = append(lines, plotLine{Text: line, IsWarning: isWarning})
 		}
 	}
-	add(v.Heading+", "+report.FormatTime(v.Execution.StartedAt), v.Color != report.Passed)
+	add("Result for the measured sizes: "+v.Heading+", "+report.FormatTime(v.Execution.StartedAt), v.Color != report.Passed)
 	data := report.Fact{Label: "Data", Value: "generated"}
 	if v.Backup != "" {
 		data.Value = "your own backup"

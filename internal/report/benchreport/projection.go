@@ -95,7 +95,7 @@ func (b Benchmark) beyondFit() string {
 	if b.Machine.AvailableBytes == 0 {
 		return "The members' memory is unknown, so it can take much longer"
 	}
-	return "The copies do not fit in this machine's memory, so it can take much longer"
+	return "The members' databases do not fit in this machine's memory, so it can take much longer"
 }
 
 // fitLine is a series' estimate in a timeChart.
@@ -135,7 +135,7 @@ func (b Benchmark) estimateChart() timeChart {
 	chart.Title = "Estimated recovery time by backup size"
 	chart.XTitle = "backup size (GiB)"
 	largest := slices.Max(mapSlice(b.measured(), func(c Configuration) int64 { return c.SizeBytes }))
-	chart.Caption = fmt.Sprintf("Only the dots were measured, up to %s. The line is fitted to them. Its range is the 95%% confidence "+
+	chart.Caption = fmt.Sprintf("Only the round points were measured, up to %s. The line is fitted to them. Its range is the 95%% confidence "+
 		"interval of the slope, and excludes the error of extrapolating.", formatRoughSize(largest))
 	for _, e := range b.fitted() {
 		name := b.describe(b.Configurations[e.Configuration], allAxes&^sizeAxis)
@@ -149,7 +149,7 @@ func (b Benchmark) estimateChart() timeChart {
 		}
 	}
 	if slices.ContainsFunc(b.fitted(), func(e Estimate) bool { return e.ValidBytes < end }) {
-		chart.Caption += " A dotted line is only a lower bound. " + b.beyondFit() + "."
+		chart.Caption += " The dotted part is only a lower bound. " + b.beyondFit() + "."
 	}
 	if b.Limits.RTO > 0 && chart.RTO == nil {
 		chart.Caption += " The RTO of " + report.CompactDuration(b.Limits.RTO) + " is above this chart."
