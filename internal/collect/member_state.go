@@ -18,8 +18,12 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 )
 
-// leaseConcurrency is the number of leases that are read concurrently.
-const leaseConcurrency = 16
+// etcd serves one lease per request. With leaseConcurrency requests in flight, gRPC sends many of them in each write. leaseBatch limits the
+// responses that wait for their turn.
+const (
+	leaseConcurrency = 256
+	leaseBatch       = 16 * leaseConcurrency
+)
 
 // ReadState reads a running member's state other than its keys: storage version, member list, alarms, users, roles and leases. It calls
 // onLease for each lease, in ID order. It does not change any key or the revision. If authentication is enabled, the client must be logged
@@ -191,12 +195,14 @@ func (r *stateReader) readLeases(ctx context.Context) error {
 		return err
 	}
 	slices.SortFunc(list.Leases, func(a, b clientv3.LeaseStatus) int { return cmp.Compare(a.ID, b.ID) })
-	for batch := range slices.Chunk(list.Leases, leaseConcurrency) {
+	for batch := range slices.Chunk(list.Leases, leaseBatch) {
 		responses := make([]*clientv3.LeaseTimeToLiveResponse, len(batch))
 		group, groupCtx := errgroup.WithContext(ctx)
-		for i, lease := range batch {
+		for first := range min(leaseConcurrency, len(batch)) { // a goroutine for each request would have to grow its stack
 			group.Go(func() (err error) {
-				responses[i], err = r.client.TimeToLive(groupCtx, lease.ID, clientv3.WithAttachedKeys())
+				for i := first; i < len(batch) && err == nil; i += leaseConcurrency {
+					responses[i], err = r.client.TimeToLive(groupCtx, batch[i].ID, clientv3.WithAttachedKeys())
+				}
 				return err
 			})
 		}
