@@ -119,6 +119,7 @@ ls "$DRILL_STORE"/*.db | sort -r | tail -n +2 | xargs -r rm`,
 			steps: "move-leader: m1; tear-log: m3; copy-dir: c; start: {members: m3, data: c, expect: joined}", args: three, says: "PASSED",
 		}),
 		Entry("for code that no step calls", ownCode{restore: "exit 1", steps: "restart: m1", exit: 64}),
+		Entry("for a backup that no step restores", ownCode{backup: "save", steps: "backup: a", exit: 2, says: "was not tested"}),
 		Entry("for a file with a different size than --members", ownCode{
 			restore: "exit 1", file: "other-size", args: three, exit: 2, says: "Skipped",
 		}),
