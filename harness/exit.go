@@ -90,6 +90,9 @@ func (m *Member) exitLog(ctx context.Context, exit Exit, n int) string {
 	if exit.Code == 0 && strings.LastIndex(log, exitcause.SignalNotice) > strings.LastIndex(log, startNotice) {
 		return "info: " + exitcause.SignalNotice + "\n...\n" + last
 	}
+	if rejection := exitcause.RejectedFlag(log); rejection != "" {
+		return rejection
+	}
 	if cause := exitcause.StaleSnapshot(log); cause != "" {
 		return "(" + cause + ")\n" + last
 	}

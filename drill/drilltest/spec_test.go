@@ -93,3 +93,11 @@ func TestAFunctionThatWasNeverCalledHasNoVerdict(t *testing.T) {
 	etcd.Backup()
 	NewWithT(t).Expect(failureOf(func() { etcd.Finish() })).To(ContainElement(ContainSubstring("your restore function was not tested")))
 }
+
+func TestAMisspelledFlagIsNamed(t *testing.T) {
+	etcdtest.SkipIfShort(t)
+	spec := singleMemberSpec()
+	spec.EtcdFlags = "snapshot-cont=5"
+	lines := failureOf(func() { drilltest.Start(&fatalRecorder{TB: t}, spec) })
+	NewWithT(t).Expect(lines).To(ContainElements(ContainSubstring("not defined: -snapshot-cont"), HavePrefix("Next: Correct the flag")))
+}

@@ -131,7 +131,7 @@ func describeOwn(members []node.Installed) string {
 
 // The remedies of a refusal.
 const (
-	adaptOrObserve = "You have two options:\n" +
+	adaptOrObserve = "Do one of these:\n" +
 		"  - Replace every command for real hosts with one that uses the test cluster's DRILL_* variables (docs/scripts.md).\n" +
 		"  - Run it unchanged on a disposable cluster, under `etcd-drill observe --require-restore` (docs/unchanged-runbook.md)."
 	confirm = "\nIf it is safe to run on this machine, add this comment to the script, or to a script that calls the command:\n" +

@@ -23,9 +23,13 @@ func (e *ExitError) Error() string {
 	return fmt.Sprintf("%s exited with code %d; last output:\n%s", e.Process, e.Code, e.Output)
 }
 
-// Parts marks the output.
+// Parts marks the output, and has the remedy for a rejected flag.
 func (e *ExitError) Parts() problem.Parts {
-	return problem.Parts{Problem: fmt.Sprintf("%s exited with code %d", e.Process, e.Code), Output: e.Output}
+	parts := problem.Parts{Problem: fmt.Sprintf("%s exited with code %d", e.Process, e.Code), Output: e.Output}
+	if flagError.MatchString(e.Output) {
+		parts.Next = "Correct the flag, or use a build of etcd that has it"
+	}
+	return parts
 }
 
 // killedCode is the exit code that shells and container engines report after SIGKILL.

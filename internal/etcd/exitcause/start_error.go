@@ -32,3 +32,15 @@ func startError(lines []string) (index int, message string) {
 	}
 	return index, message
 }
+
+// RejectedFlag returns the error with which a member has refused its flags at its last start, or "". The usage text follows that line.
+func RejectedFlag(log string) (message string) {
+	for line := range strings.Lines(log) {
+		if flagError.MatchString(line) {
+			message = strings.TrimSpace(line)
+		} else if strings.HasPrefix(line, "{") { // a later start has reached etcd's logger
+			message = ""
+		}
+	}
+	return message
+}
