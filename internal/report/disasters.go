@@ -23,7 +23,7 @@ func WriteDisasters(w io.Writer, s Summary) error {
 		note := MistakeOf(r)
 		if r.lacksRestore() {
 			note = withoutRestore
-		} else if note == "" && r.hasRestored() && r.Spec.BumpRevision == 0 {
+		} else if note == "" && r.knowsBump() && r.Spec.BumpRevision == 0 {
 			note = r.bumpText()
 		}
 		rows = append(rows, []string{r.Spec.Disaster, r.shortLabel(), lost, duration, printable(note)})

@@ -46,9 +46,9 @@ func newScope(rows []historyRow, knownLinks map[string][]string) scope {
 func (r Report) generalLimits() (limits []string) {
 	if r.Backup == nil {
 		limits = append(limits, "the age of your own backups was not measured, because the test chose when to take its backup. "+
-			"Use `etcd-drill check --rpo` for that")
+			"Use `etcd-drill check --rpo 25h BACKUP` for that")
 	}
-	if r.Runbook != nil && r.hasRestored() && r.Spec.BumpRevision == 0 && r.outcome() == verify.Intact {
+	if r.Runbook != nil && r.knowsBump() && r.Spec.BumpRevision == 0 && r.outcome() == verify.Intact {
 		limits = append(limits, "the recovery did not bump the revision, so watches and caches can miss changes after a restore")
 	}
 	if r.hasGeneratedData() {

@@ -8,7 +8,7 @@ type Restore struct{ Old, New identity.ClusterID }
 // Restores returns a run's restores, in order. A restart, a replacement or a forced cluster is not one.
 func Restores(r Report) (restores []Restore) {
 	if r.Scenario == nil {
-		if r.hasRestored() {
+		if isRestored := (r.fromBackup() || r.Runbook != nil) && !r.continued(); isRestored {
 			restores = append(restores, Restore{Old: r.Identity.OldCluster, New: r.Identity.NewCluster})
 		}
 		return restores
@@ -21,5 +21,7 @@ func Restores(r Report) (restores []Restore) {
 	return restores
 }
 
-// hasRestored reports whether the drill's recovery has restored a backup, whether or not its file was observed.
-func (r Report) hasRestored() bool { return (r.fromBackup() || r.Runbook != nil) && !r.continued() }
+// knowsBump reports whether the drill has restored a backup, and knows by how much the revision was bumped.
+func (r Report) knowsBump() bool {
+	return r.fromBackup() || len(r.Scripts.BackupCommand) > 0 && !r.continued()
+}

@@ -74,7 +74,7 @@ func basisOf(target string, drills []Report) string {
 	case drills[0].Kind == KindObserve:
 		return "the writes that the observed recovery lost"
 	}
-	return "the writes since this test's own backup. For the age of your backups, use `etcd-drill check --rpo`"
+	return "the writes since this test's own backup. For the age of your backups, use `etcd-drill check --rpo 25h BACKUP`"
 }
 
 // basisTexts says what each of the drill's measured targets was measured on.
