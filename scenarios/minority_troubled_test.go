@@ -1,6 +1,8 @@
 package scenarios_test
 
 import (
+	"time"
+
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
@@ -29,6 +31,8 @@ var _ = Describe("a degraded minority", Label("etcd", "disaster:minority-trouble
 		Entry("its disk hangs, is full, fails or is slow",
 			Label(needsFaultyDisks, "fault:hang-disk", "fault:full-disk", "fault:fail-disk", "fault:slow-disk"),
 			faults.HangDisk(faults.Minority), faults.FullDisk(faults.Minority), faults.FailDisk(faults.Minority), faults.SlowDisk(faults.Minority)),
+		Entry("it remains the leader, although every request takes seconds", Label("full", needsFaultyDisks, "fault:slow-disk"),
+			must(faults.WithDelay(faults.SlowDisk(faults.Leader), 900*time.Millisecond))),
 		Entry("its network is slow", Label("fault:slow-network"), faults.SlowNetwork(faults.Minority)),
 		Entry("its certificate expires", Label("fault:expire-cert"), faults.ExpireCert(faults.Minority)),
 		Entry("its network loses packets", Label("fault:lossy-network", "containers"), faults.LossyNetwork(faults.Minority)),
