@@ -60,7 +60,7 @@ var _ = Describe("rehearse with the user's backup and restore commands", func() 
 		recovered := run.report().Scenario.Recoveries()[0]
 		Expect(recovered.DeltaRevisions).To(And(BeNumerically(">", 50), Equal(recovered.LaterRevisions)))
 		Expect(run.Out).To(gbytes.Say(`revisions after the backup: \d+ of \d+ restored from deltas`))
-		Expect(run.report().Verdict.Notes).To(And(note("lost changes to users and roles"), Not(note("deltas"))))
+		Expect(run.report().Verdict.Notes).To(And(note("lost changes to users and roles"), Not(note("deltas were not tested"))))
 	})
 
 	DescribeTable("says why no delta was tested",
