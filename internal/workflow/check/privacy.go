@@ -124,11 +124,11 @@ func endOfFile(path string) []byte {
 	return text
 }
 
-// noteSilentMembers adds a warning if a runbook has succeeded, but no member responds. They may lack their certificates, and the runbook
-// may have discarded the logs that would show it.
+// noteSilentMembers adds a warning if a runbook has succeeded, but no member responds, and no other warning says why. They may lack their
+// certificates, and the runbook may have discarded the logs that would show it.
 func (c *backupCheck) noteSilentMembers() {
 	run := c.Recovery.External
-	if c.Drill.Security() != nil && run.ExitCode == 0 && len(run.Missing) == len(c.handover.Members) {
+	if c.Drill.Security() != nil && run.ExitCode == 0 && len(run.Warnings) == 0 && len(run.Missing) == len(c.handover.Members) {
 		run.Warnings = append(run.Warnings, "the members need the flags in $DRILL_m1_TLS_FLAGS to start, unless you specify --tls=false")
 	}
 }
