@@ -23,6 +23,7 @@ var _ = Describe("the summary page", func() {
 		Expect(page(run.out)).To(And(
 			ContainSubstring("<strong>PASSED"), ContainSubstring("storage"), ContainSubstring(digest(example("save.sh"))),
 			MatchRegexp(`RTO 5m</b>: met in 2 of 2 tests.*generated data \(\d+ KiB`), ContainSubstring("etcd-drill check --rpo"),
+			ContainSubstring("waived crash test"),
 		))
 
 		By("editing a time and a target")

@@ -95,3 +95,13 @@ func TestHistoryChartsTheBackupAge(t *testing.T) {
 		}
 	}
 }
+
+func TestHistorySaysThatTheMachineWasOverloaded(t *testing.T) {
+	for _, overloaded := range []string{"", "this machine was overloaded (load average 43, CPU count 2)"} {
+		drill := intactDrill()
+		drill.Runtime.Overloaded = overloaded
+		if page := historyPage(t, report.SummaryOf(drill)); strings.Contains(page, "the times are unreliable") != (overloaded != "") {
+			t.Errorf("with %q, got %s", overloaded, page)
+		}
+	}
+}

@@ -42,7 +42,7 @@ func newScope(rows []historyRow, knownLinks map[string][]string) scope {
 	}
 }
 
-// generalLimits returns what no test of this kind can prove.
+// generalLimits returns what the test cannot prove, whatever its result.
 func (r Report) generalLimits() (limits []string) {
 	if r.Backup == nil {
 		limits = append(limits, "the age of your own backups was not measured, because the test chose when to take its backup. "+
@@ -60,13 +60,19 @@ func (r Report) generalLimits() (limits []string) {
 	if r.usedTestCluster() && r.Kind != KindGameDay {
 		limits = append(limits, "the times exclude the time that people need to notice an outage and to respond")
 	}
+	if r.Runtime.Overloaded != "" { // without the load average, which differs in every test
+		limits = append(limits, "the machine was overloaded, so the times are unreliable")
+	}
 	return limits
 }
 
-// uncheckedTexts describes the required checks that did not run, and the probes of etcd that were left out.
+// uncheckedTexts describes the required checks that did not run or were waived, and the probes of etcd that were left out.
 func (r Report) uncheckedTexts() (texts []string) {
 	for _, row := range r.notRun() {
 		texts = append(texts, "the check of "+verify.CheckName(verify.Check(row.Check))+" did not run")
+	}
+	for _, text := range r.waivedTexts() {
+		texts = append(texts, "waived "+text)
 	}
 	if slices.ContainsFunc(r.waived(), func(row checkRow) bool { return row.Reason == verify.EtcdNotTested.Text() }) {
 		texts = append(texts, "etcd itself was not probed for bugs, because no build or flag of etcd was specified")

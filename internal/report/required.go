@@ -2,7 +2,6 @@ package report
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -92,7 +91,7 @@ func (r Report) notRun() []checkRow {
 
 // checkLines returns the lines that list the required checks that did not run, and those that were waived, grouped by the reason.
 func (r Report) checkLines() []string {
-	var lines, reasons, waived []string
+	var lines []string
 	if rows := r.notRun(); len(rows) > 0 {
 		lines = labelLines("No result:", []string{namesOf(rows)})
 	}
@@ -100,21 +99,16 @@ func (r Report) checkLines() []string {
 	if rows := r.checkRows(verify.Failed, "", ""); len(rows) > 0 && r.outcome() == verify.Intact && Supplements(r) == (verify.Supplements{}) {
 		lines = append(lines, labelLines("Failed:", []string{namesOf(rows)})...)
 	}
-	names := map[string][]string{}
+	return append(lines, labelLines("Waived:", r.waivedTexts())...)
+}
+
+// waivedTexts returns a text for each reason to waive checks, with the names of those checks.
+func (r Report) waivedTexts() []string {
 	requested := []string{verify.QuorumKept.Text(), verify.EtcdNotTested.Text(), verify.AcceptedRisk.Text()} // by the user
-	for _, row := range r.waived() {
-		if slices.Contains(requested, row.Reason) {
-			continue
-		}
-		if names[row.Reason] == nil {
-			reasons = append(reasons, row.Reason)
-		}
-		names[row.Reason] = append(names[row.Reason], row.name())
-	}
-	for _, reason := range reasons {
-		waived = append(waived, fmt.Sprintf("%s: %s", strings.Join(names[reason], ", "), reason))
-	}
-	return append(lines, labelLines("Waived:", waived)...)
+	rows := slices.DeleteFunc(r.waived(), func(row checkRow) bool { return slices.Contains(requested, row.Reason) })
+	return mapSlice(groupBy(rows, func(row checkRow) string { return row.Reason }), func(same []checkRow) string {
+		return namesOf(same) + ": " + same[0].Reason
+	})
 }
 
 func namesOf(rows []checkRow) string {

@@ -125,7 +125,7 @@ func (s Summary) targetSummaries() (summaries []targetSummary) {
 			text += fmt.Sprintf(", missed in %d", n)
 		}
 		if n := count(NoVerdict); n > 0 {
-			text += fmt.Sprintf(", not recovered or not measured in %d", n)
+			text += fmt.Sprintf(", and %d did not measure it or did not pass for another reason", n)
 		}
 		if measured := slices.DeleteFunc(slices.Clone(same), func(t held) bool { return t.Measured == nil }); len(measured) > 0 {
 			worst := slices.MaxFunc(measured, func(a, b held) int { return cmp.Compare(*a.Measured, *b.Measured) })
