@@ -79,13 +79,15 @@ func (b Benchmark) projectionAnswers() (answers []report.Answer) {
 	return answers
 }
 
-// againstRTO compares a projection with the RTO, if it decides that.
+// againstRTO compares a projection with the RTO, if there is one.
 func (b Benchmark) againstRTO(p projection) string {
 	switch rto := b.Limits.RTO; {
 	case rto > 0 && p.Interval.Low > rto:
 		return ", above the RTO of " + report.CompactDuration(rto)
 	case rto > 0 && p.Interval.High <= rto && !p.AtLeast:
 		return ", within the RTO of " + report.CompactDuration(rto)
+	case rto > 0:
+		return ", which may exceed the RTO of " + report.CompactDuration(rto)
 	}
 	return ""
 }

@@ -37,6 +37,12 @@ func TestAnEstimateAnswersForTheQuotaAndTheMaximum(t *testing.T) {
 	))
 }
 
+func TestAnEstimateSaysThatItCannotDecideTheRTO(t *testing.T) {
+	b := estimated()
+	b.Limits.RTO = 20 * time.Second
+	NewWithT(t).Expect(b.Sheet().AnswersText()).To(ContainSubstring("(19s to 25s), which may exceed the RTO of 20s"))
+}
+
 func TestThePictureStandsAlone(t *testing.T) {
 	g := NewWithT(t)
 	var svg strings.Builder
