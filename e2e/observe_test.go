@@ -31,7 +31,7 @@ var _ = Describe("observe", Label("cli", "etcd", "process"), func() {
 		f.expectClean(ctx)
 		again := u.call("report", p.out)
 		again.expectExit(ctx, 0)
-		Expect(string(again.Err.Contents())).To(ContainSubstring("verdict on the data: intact, same as the stored verdict"))
+		Expect(string(again.Err.Contents())).To(ContainSubstring("verdict from the evidence: intact, same as the stored verdict"))
 	})
 
 	It("removes its own keys after Ctrl-C, as well as the keys of a killed observer", func(ctx SpecContext) {

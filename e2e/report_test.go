@@ -41,7 +41,7 @@ var _ = Describe("report", Label("cli", "etcd"), func() {
 		named := u.call("report", id, "-o", page)
 		named.expectExit(ctx, 0)
 		Expect(string(named.Out.Contents())).To(Equal(string(first.Out.Contents())))
-		Expect(string(named.Err.Contents())).To(Equal("verdict on the data: intact, same as the stored verdict\n"))
+		Expect(string(named.Err.Contents())).To(Equal("verdict from the evidence: intact, same as the stored verdict\n"))
 		Expect(must(os.ReadFile(page))).To(Equal(must(os.ReadFile(filepath.Join(u.home, reportPath(first))))))
 		Expect(string(must(os.ReadFile(page)))).To(And(
 			ContainSubstring("Would it come back?"), ContainSubstring("How long?"), ContainSubstring("How much is lost?")))
@@ -52,7 +52,7 @@ var _ = Describe("report", Label("cli", "etcd"), func() {
 		again := filepath.Join(u.home, "again.html")
 		judged := u.call("report", id, "-o", again)
 		judged.expectExit(ctx, 0)
-		Expect(string(judged.Err.Contents())).To(Equal("verdict on the data: intact; the verdict in report.json was damaged\n"))
+		Expect(string(judged.Err.Contents())).To(Equal("verdict from the evidence: intact; the verdict in report.json was damaged\n"))
 		Expect(must(os.ReadFile(again))).To(Equal(must(os.ReadFile(page))))
 	})
 })

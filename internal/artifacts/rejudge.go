@@ -111,7 +111,7 @@ func (j Judgement) Agreement() string {
 	if j.Early {
 		return "cannot verify the run again: its directory contains no evidence"
 	}
-	text := fmt.Sprintf("verdict on the data: %s", j.newOutcome)
+	text := fmt.Sprintf("verdict from the evidence: %s", j.newOutcome)
 	reportAgrees := j.Reported == j.newOutcome || j.Reported == "" // the runs of a comparison may have no report
 	if j.Before == j.newOutcome && reportAgrees {
 		return text + ", same as the stored verdict"

@@ -17,17 +17,17 @@ func TestJudgeAgainComparesWithStoredVerdict(t *testing.T) {
 		verdict, report verify.Outcome // empty for no file
 		want            string
 	}{
-		"both":            {same, same, "verdict on the data: inconclusive, same as the stored verdict"},
-		"no report":       {same, "", "verdict on the data: inconclusive, same as the stored verdict"},
-		"neither":         {"", "", "verdict on the data: inconclusive; the stored verdict was missing"},
-		"verdict changed": {verify.Damaged, same, "verdict on the data: inconclusive; the stored verdict was damaged"},
-		"verdict deleted": {"", same, "verdict on the data: inconclusive; the stored verdict was missing"},
-		"report changed":  {same, verify.Intact, "verdict on the data: inconclusive; the verdict in report.json was intact"},
+		"both":            {same, same, "verdict from the evidence: inconclusive, same as the stored verdict"},
+		"no report":       {same, "", "verdict from the evidence: inconclusive, same as the stored verdict"},
+		"neither":         {"", "", "verdict from the evidence: inconclusive; the stored verdict was missing"},
+		"verdict changed": {verify.Damaged, same, "verdict from the evidence: inconclusive; the stored verdict was damaged"},
+		"verdict deleted": {"", same, "verdict from the evidence: inconclusive; the stored verdict was missing"},
+		"report changed":  {same, verify.Intact, "verdict from the evidence: inconclusive; the verdict in report.json was intact"},
 		"both changed": {verify.Damaged, verify.Intact,
-			"verdict on the data: inconclusive; the stored verdict was damaged; the verdict in report.json was intact"},
-		"changed, no report": {verify.Damaged, "", "verdict on the data: inconclusive; the stored verdict was damaged"},
+			"verdict from the evidence: inconclusive; the stored verdict was damaged; the verdict in report.json was intact"},
+		"changed, no report": {verify.Damaged, "", "verdict from the evidence: inconclusive; the stored verdict was damaged"},
 		"deleted, and changed": {"", verify.Intact,
-			"verdict on the data: inconclusive; the stored verdict was missing; the verdict in report.json was intact"},
+			"verdict from the evidence: inconclusive; the stored verdict was missing; the verdict in report.json was intact"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := minimalRun(t)
