@@ -189,6 +189,7 @@ func TestALoggedErrorComesFirstAndSelectsTheNextStep(t *testing.T) {
 		{1, func(w *world) { w.ev.Runbook.Missing = []string{"m1"} }, "a.sh exited with code 1; no response", "set -x"},
 		{0, down("m1.log: flag provided but not defined: -x"), `m1 logged "flag provided`, "this etcd version"},
 		{0, up(1, "Error: open b.db: no such file or directory"), `a.sh logged "Error: open b.db`, "Correct this path"},
+		{0, up(1, "a.sh: line 3: DRILL_STORE: unbound variable"), `a.sh logged "a.sh: line 3`, "Add --backup-command"},
 		{0, up(1, "Error: unhealthy cluster"), "the cluster is empty", "restore succeeds"},
 		{1, moved(down(runbookLog + "Error: unknown flag: --data-dir")), NoSuchCommand, "`etcdutl snapshot restore`"},
 		{0, moved(func(w *world) { w.startAt(1) }), NoSuchCommand, "`etcdutl snapshot restore`"},
