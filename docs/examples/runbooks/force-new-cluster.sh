@@ -25,10 +25,14 @@ answers() { # NAME
   until etcdctl --endpoints "$client" endpoint health >/dev/null 2>&1; do sleep 0.2; done
 }
 
+survivor=
 for m in $DRILL_MEMBERS; do
-  eval "pid=\${DRILL_${m}_PID:-}"
-  if [ -n "$pid" ]; then survivor=$m; stop "$pid"; break; fi
+  eval "pid=\${DRILL_${m}_PID:-} client=\$DRILL_${m}_CLIENT_URL"
+  if [ -z "$pid" ]; then continue; fi
+  if etcdctl --endpoints "$client" endpoint status >/dev/null 2>&1; then survivor=$m; fi
+  stop "$pid" # a hanging member would keep its ports
 done
+[ -n "$survivor" ] || { echo "no member responds, so restore a backup instead"; exit 1; }
 
 echo "::step::force a new cluster from $survivor"
 start "$survivor" --force-new-cluster
