@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
@@ -107,6 +108,12 @@ var _ = Describe("a bug hunt that draws sequences", Label("cli", "etcd"), func()
 	It("passes on a correct etcd, and keeps the scenario", Label("full"), func(ctx SpecContext) {
 		p := newUser().run("rehearse", "-w", "json", "--duration", "1ms", "--known", must(filepath.Abs("../deploy/known-findings.yaml")))
 		p.expectExit(ctx, 0)
-		Expect(os.ReadDir(filepath.Join(p.out, "1"))).To(ConsistOf(HaveField("Name()", "report.json"), HaveField("Name()", "sequence.yaml")))
+		keeps := ConsistOf
+		for _, step := range summaryOf(p).Drills[0].Scenario.Steps {
+			if step.Duration >= time.Minute { // the hunt then keeps the logs too
+				keeps = ContainElements
+			}
+		}
+		Expect(os.ReadDir(filepath.Join(p.out, "1"))).To(keeps(HaveField("Name()", "report.json"), HaveField("Name()", "sequence.yaml")))
 	})
 })
