@@ -34,8 +34,9 @@ const (
 )
 
 // createOldData runs the cluster, writes keys that the backup does not have, and kills it. It records the old IDs in members. Each lane
-// needs its own old data, because the data includes the members' addresses.
-func (f *Finder) createOldData(ctx context.Context, cluster Cluster, members []Member) (old oldData, err error) {
+// needs its own old data, because the data includes the members' addresses. The cluster starts empty, unless restores has a command for
+// each member.
+func (f *Finder) createOldData(ctx context.Context, cluster Cluster, members []Member, restores []string) (old oldData, err error) {
 	if !cluster.OldData {
 		return oldData{}, nil
 	}
@@ -53,6 +54,11 @@ func (f *Finder) createOldData(ctx context.Context, cluster Cluster, members []M
 	old.dir = filepath.Join(logDir, "hosts")
 	if err := errors.Join(os.Mkdir(old.dir, 0o700), createHostDirs(old.dir, members)); err != nil {
 		return oldData{}, err
+	}
+	for i, restore := range restores {
+		if err := f.shell(ctx, filepath.Join(old.dir, members[i].Name), restore); err != nil {
+			return oldData{}, fmt.Errorf("create the old data of %s: %w", members[i].Name, err)
+		}
 	}
 	err = f.withMembers(ctx, oldMembers, old.dir, logDir, func(started []*memberProcess) error {
 		condition := await.Condition{Name: "the members to accept writes", Interval: pollInterval, Timeout: settleTimeout}

@@ -20,7 +20,7 @@ func (f *Finder) RestoreRecovery(ctx context.Context, cluster Cluster, commands,
 	if err != nil {
 		return Recovery{}, err
 	}
-	old, err := f.createOldData(ctx, cluster, members)
+	old, err := f.createOldData(ctx, cluster, members, nil)
 	if err != nil {
 		return Recovery{}, err
 	}
