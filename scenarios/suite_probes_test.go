@@ -53,7 +53,8 @@ var _ = Describe("the probes of etcd itself", Label("etcd", "size:3"), func() {
 		client := connect(etcd)
 		must(client.Put(ctx, "key", "value"))
 		backup := etcd.Backup()
-		watch := client.Watch(clientv3.WithRequireLeader(ctx), "key", clientv3.WithCreatedNotify())
+		// A lagging member would report the write above, and the client drops the error if an unread event is in the channel.
+		watch := client.Watch(clientv3.WithRequireLeader(ctx), "unwritten", clientv3.WithCreatedNotify())
 		Eventually(ctx, watch).Should(Receive())
 		etcd.Inject(faults.Kill(faults.Quorum))
 		errorOf := func(response clientv3.WatchResponse) error { return response.Err() }
