@@ -48,7 +48,8 @@ func (r Report) generalLimits() (limits []string) {
 		limits = append(limits, "the age of your own backups was not measured, because the test chose when to take its backup. "+
 			"Use `etcd-drill check --rpo 25h BACKUP` for that")
 	}
-	if r.Runbook != nil && r.knowsBump() && r.Spec.BumpRevision == 0 && r.outcome() == verify.Intact {
+	isUnbumped := r.Runbook != nil && r.knowsBump() && r.Spec.BumpRevision == 0
+	if isUnbumped && r.outcome() == verify.Intact {
 		limits = append(limits, "the recovery did not bump the revision, so watches and caches can miss changes after a restore")
 	}
 	if r.hasGeneratedData() {

@@ -69,7 +69,7 @@ func (c *backupCheck) runUserCheck(ctx context.Context) {
 			if log, err := m.Logs(ctx); err == nil {
 				text, _ := io.ReadAll(io.LimitReader(log, scannedBytes)) // without the log, the failure stands
 				logs = append(logs, text)
-				_ = log.Close()
+				_ = log.Close() // read-only
 			}
 		}
 		return c.blameTLS(failure, slices.Concat(logs, c.runbookLogs(), [][]byte{fmt.Append(nil, output)})...)
@@ -128,7 +128,8 @@ func endOfFile(path string) []byte {
 // certificates, and the runbook may have discarded the logs that would show it.
 func (c *backupCheck) noteSilentMembers() {
 	run := c.Recovery.External
-	if c.Drill.Security() != nil && run.ExitCode == 0 && len(run.Warnings) == 0 && len(run.Missing) == len(c.handover.Members) {
+	isUnexplained := run.ExitCode == 0 && len(run.Warnings) == 0
+	if c.Drill.Security() != nil && isUnexplained && len(run.Missing) == len(c.handover.Members) {
 		run.Warnings = append(run.Warnings, "the members need the flags in $DRILL_m1_TLS_FLAGS to start, unless you specify --tls=false")
 	}
 }
