@@ -1,8 +1,10 @@
 package drilltest_test
 
 import (
+	"bytes"
 	"context"
 	"crypto/tls"
+	"os"
 	"testing"
 	"time"
 
@@ -10,6 +12,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-drill/etcd-drill/drill"
+	"github.com/etcd-drill/etcd-drill/drill/drilltest"
 	"github.com/etcd-drill/etcd-drill/faults"
 )
 
@@ -52,4 +55,19 @@ func TestAuthenticationThatTheTestEnablesIsExplained(t *testing.T) {
 	value(client.UserGrantRole(t.Context(), "root", "root"))
 	value(client.AuthEnable(t.Context()))
 	requireFailure(t, "Set Spec.Auth", func() { etcd.Backup() })
+}
+
+func TestPasswordsAreCheapToCheckUnlessTheUserSetsTheCost(t *testing.T) {
+	for flags, hashPrefix := range map[string]string{"": "$2a$04$", "bcrypt-cost=5": "$2a$05$"} {
+		t.Run(flags, func(t *testing.T) {
+			spec := smallSpec(t)
+			spec.Members = 1
+			spec.Auth = true
+			spec.EtcdFlags = flags
+			etcd := drilltest.Start(t, spec)
+			if backup := value(os.ReadFile(etcd.Backup().Path)); !bytes.Contains(backup, []byte(hashPrefix)) {
+				t.Errorf("the backup has no hash that starts with %s", hashPrefix)
+			}
+		})
+	}
 }

@@ -221,7 +221,6 @@ func TestUsersThatChangeDuringTheBackup(t *testing.T) {
 	t.Parallel()
 	spec := smallSpec(t, 1)
 	spec.Auth = true
-	spec.EtcdFlags = "bcrypt-cost=4"
 	etcd := drilltest.Start(t, spec)
 	random := rand.New(rand.NewPCG(1, 2))
 	etcd.UseBackup(func(ctx context.Context, member clientv3.Config, dir string) error {

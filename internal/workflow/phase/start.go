@@ -60,12 +60,19 @@ func (d *Drill) NewToken() identity.Token {
 	return identity.FreshToken()
 }
 
+// cheapHashes makes a login cost etcd a 64th of the CPU time. With the default cost, a starved member needs longer for a hash than the
+// client waits, and it finishes every abandoned hash while the retries add more. The drill's passwords are random and end with the run.
+const cheapHashes = "--bcrypt-cost=4"
+
 // prepare creates the nodes and disks of a cluster, and registers it for cleanup.
 func (d *Drill) prepare(ctx context.Context, spec harness.ClusterSpec) (*harness.Cluster, error) {
 	if spec.Generation == 0 {
 		spec.Generation = d.NextGeneration()
 	}
 	spec.Args = slices.Concat(d.profileArgs(), d.spec.OperationArgs(d.originalEtcd.Version), d.opts.EtcdArgs, d.spec.EtcdArgs(), spec.Args)
+	if d.spec.Auth {
+		spec.Args = slices.Insert(spec.Args, 0, cheapHashes)
+	}
 	spec.Login = d.login()
 	spec.Security = d.security
 	clientURLs, err := d.advertisedURLs(ctx, spec.Layout)
