@@ -238,7 +238,7 @@ func (o *operator) followMessages(ctx context.Context) {
 			return
 		}
 		n := o.cluster[i]
-		p := o.restore(ctx, n, plan)
+		p := o.replaceData(ctx, n, plan)
 		delete(done, n)
 		if p.ExitCode() == 0 {
 			done[n] = plan
@@ -246,7 +246,7 @@ func (o *operator) followMessages(ctx context.Context) {
 		}
 		if p.says("without --plan") {
 			refused = append(refused, plan)
-			p = o.restore(ctx, n, "")
+			p = o.replaceData(ctx, n, "")
 		}
 		switch finish := regexp.MustCompile(`with --plan (\S+) to finish`).FindStringSubmatch(p.message()); {
 		case p.ExitCode() == 0 && slices.Contains(refused, o.rightPlan()):
@@ -263,6 +263,17 @@ func (o *operator) followMessages(ctx context.Context) {
 		}
 	}
 	Fail("the messages lead in a circle")
+}
+
+// replaceData restores a node, and adds --force if the message asks for that because the node has data of an unrelated cluster. Members
+// that start empty create such a cluster.
+func (o *operator) replaceData(ctx context.Context, n *ownNode, plan string) *invocation {
+	GinkgoHelper()
+	p := o.restore(ctx, n, plan)
+	if p.says("does not share the backup's history") && p.says("add --force") {
+		return o.restore(ctx, n, plan, "--force")
+	}
+	return p
 }
 
 // message returns the command's standard error without line breaks.
