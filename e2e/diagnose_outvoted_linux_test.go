@@ -105,6 +105,7 @@ var _ = Describe("diagnose after a majority has restarted empty", Label("cli", "
 	},
 		Entry("that is stopped, and at a lower revision", outvoting{Fate: kill, Writes: 100}),
 		Entry("that has joined them", full, outvoting{Fate: restartAsLeader, Writes: 5}),
+		Entry("that shares their newer keys", full, outvoting{Survivor: 2, Fate: restartAsLeader, Writes: 100, Compacts: true}),
 		Entry("that they leave hanging", full, outvoting{Fate: restartAsFollower, Writes: 5}),
 		Entry("whose revision they have compacted", full, outvoting{Fate: kill, Writes: 100, Compacts: true}),
 		Entry("that has only its WAL", full, outvoting{Fate: ruinDatabase, Writes: 100}),

@@ -86,6 +86,7 @@ func (o Options) sampleOf(ctx context.Context, m Member) (s sample, err error) {
 		s, err = sampleMember(ctx, kv)
 		return err
 	})
+	s.isCurrent = m.response.Quorum
 	return s, err
 }
 
@@ -123,7 +124,10 @@ func findIn(ctx context.Context, kv clientv3.KV, s sample, hasQuorum bool) (Line
 		return judgeLineage(s.keys, now, nil), err
 	}
 	then, err := readKeys(ctx, kv, s.keys, s.revision)
-	if errors.Is(err, rpctypes.ErrCompacted) {
+	switch isCompacted := errors.Is(err, rpctypes.ErrCompacted); {
+	case isCompacted && s.isCurrent: // it would have applied a client's deletion too
+		return judgeLineage(s.keys, now, now), nil
+	case isCompacted:
 		return judgeLineage(s.keys, now, nil), nil
 	}
 	return judgeLineage(s.keys, now, then), err

@@ -32,8 +32,9 @@ const (
 
 // sample holds some of the keys that a member has at a revision. The revision is 0 if the keys come from its WAL, which has no revisions.
 type sample struct {
-	revision int64
-	keys     []record
+	revision  int64
+	keys      []record
+	isCurrent bool // the member has quorum, so it has applied the cluster's log
 }
 
 // record is the state of a key. The zero value stands for a key that does not exist.
