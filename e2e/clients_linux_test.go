@@ -95,6 +95,10 @@ var _ = Describe("the clients' figures", Label("etcd", "scenario"), func() {
 			AddReportEntry("gap", fmt.Sprintf("measured %s (at least: %t), observed %s, exit code %d: %s",
 				gap.Duration, gap.AtLeast, observed, p.ExitCode(), steps))
 			tolerance := 300*time.Millisecond + observed/10
+			if strings.Contains(steps, slowestNetwork) {
+				// A put that is half done when this step starts is delayed only once. That splits the gap for the side that sent it.
+				tolerance += 400 * time.Millisecond
+			}
 			Expect(gap.Duration).To(BeNumerically("<=", observed+tolerance))
 			if !gap.AtLeast {
 				Expect(gap.Duration).To(BeNumerically(">=", observed-tolerance))
@@ -106,6 +110,8 @@ var _ = Describe("the clients' figures", Label("etcd", "scenario"), func() {
 		})
 	}
 })
+
+const slowestNetwork = "slow-network: {members: all, delay: 400ms}"
 
 // randomOutages returns the steps of a scenario with three members.
 func randomOutages(random *rand.Rand) (steps []string) {
@@ -125,7 +131,7 @@ func randomOutages(random *rand.Rand) (steps []string) {
 		steps = append(steps, [][]string{
 			append(slowDown(), failover(), wait(), "heal: all"),
 			append(slowDown(), failover(), wait(), "heal: all"),
-			{"slow-network: {members: all, delay: 400ms}", wait(), wait(), "heal: all"},
+			{slowestNetwork, wait(), wait(), "heal: all"},
 			{oneOf("restart: leader", "move-leader: follower"), "compare", "writes: 50"},
 			{fault() + ": majority", wait(), "heal: all"},
 			{"backup: " + backup, "wipe: " + oneOf("majority", "all"), wait(), "restore: " + backup},
