@@ -69,6 +69,23 @@ func TestLostGrantIsLostWrite(t *testing.T) {
 	}
 }
 
+// TestReplayMayLackOnlyExpiredLeases judges a replay that lacks a lease that was granted ten minutes after its snapshot was taken.
+func TestReplayMayLackOnlyExpiredLeases(t *testing.T) {
+	now := time.Unix(1_700_000_000, 0)
+	for ttl, want := range map[int64]Outcome{2: Intact, 300: Intact, 3600: Damaged} {
+		s := newStateFixture()
+		s.ev.Source.Taken.At = now.Add(-10 * time.Minute)
+		s.ev.Source.ReplayedAt = now.Add(10 * time.Minute)
+		s.entries = append(s.entries, ledger.Entry{
+			Worker: 7, Op: ledger.OpGrant, Lease: 77, TTLSeconds: ttl, Outcome: ledger.Acknowledged,
+			Revision: s.restorePoint() - 1, Call: now, Return: now,
+		})
+		if v := s.verdict(t); v.Outcome != want || v.Loss.Leases != 0 {
+			t.Errorf("TTL %ds: got %s, loss %+v, findings %+v; want %s and no lost lease", ttl, v.Outcome, v.Loss, v.Findings, want)
+		}
+	}
+}
+
 // TestMissingLeaseNeedsRecordedRevocation judges a backup that lacks a lease that had not yet expired. Only a revocation that etcd may have
 // applied explains this. Without one, etcd has lost the lease.
 func TestMissingLeaseNeedsRecordedRevocation(t *testing.T) {

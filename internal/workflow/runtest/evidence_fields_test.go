@@ -44,7 +44,7 @@ func otherFields() map[string]string {
 		"Requirement":    "Check Subjects Min Waived WaivedFor",
 		"Base":           "Revision At",
 		"Outage":         "Fault Effect Victims Survivors SignalAt Observed Exited Reason Wrong NothingLeft",
-		"Source":         "Kind SHA256 Compacted HashFrom Taken BumpedTo",
+		"Source":         "Kind SHA256 Compacted HashFrom Taken ReplayedAt BumpedTo",
 		"Taken":          "From Name At",
 		"State":          "Auth Alarms Members StorageVersion ClusterVersion DowngradeTo Leases",
 		"Auth":           "Enabled Revision Users Roles Cut",
