@@ -19,9 +19,6 @@ updates:
       - dependency-name: go.etcd.io/bbolt
       - dependency-name: go.etcd.io/raft/v3
       - dependency-name: google.golang.org/grpc
-      # See "Pin testcontainers-go" in docs/developers/design-decisions.md.
-      - dependency-name: github.com/testcontainers/testcontainers-go
-        versions: ["0.45.0"]
 
   - package-ecosystem: github-actions
     directory: /

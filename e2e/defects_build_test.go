@@ -37,7 +37,7 @@ func etcdWithDefects(ctx context.Context) string {
 	}
 	start := time.Now()
 	source := tempPath("source")
-	module := "module etcd-drill.invalid/defects\ngo 1.26\n"
+	module := "module etcd-drill.invalid/defects\ngo 1.27\n"
 	for _, name := range []string{"api", "client", "client/pkg", "pkg"} { // alpha releases require older modules
 		module += fmt.Sprintf("require go.etcd.io/etcd/%s/v3 %s\n", name, version)
 	}

@@ -54,7 +54,7 @@ var _ = Describe("doctor", Label("cli"), func() {
 		u.env = []string{"PATH=/nowhere", "ETCD_DRILL_CACHE_DIR=" + filepath.Join(u.home, "cache"), envEtcd + "=3.6"}
 		found := u.runDoctor(ctx, 2)
 		Expect(found.Findings).To(ContainElement(And(HaveField("What", HavePrefix("etcd ")), HaveField("State", doctor.No),
-			HaveField("Fatal", true), HaveField("Remedy", ContainSubstring("Go 1.26")))))
+			HaveField("Fatal", true), HaveField("Remedy", ContainSubstring("Go 1.27")))))
 	})
 })
 

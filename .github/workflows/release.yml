@@ -22,7 +22,7 @@ jobs:
           fetch-depth: 0 # GoReleaser needs the tags
       - uses: actions/setup-go@924ae3a1cded613372ab5595356fb5720e22ba16 # v6.5.0
         with:
-          go-version: 1.26.x # the newest patch release; go.mod specifies the oldest
+          go-version: 1.27.x # the newest patch release; go.mod specifies the oldest
           check-latest: true
           cache: false # a release must not depend on what other workflows have cached
       - run: echo "KO_DOCKER_REPO=ghcr.io/${GITHUB_REPOSITORY,,}" >>"$GITHUB_ENV"

@@ -173,10 +173,10 @@ func TestFailedBuildWithNewerGoNamesTheRemedy(t *testing.T) {
 		goVersion, output string
 		wantRemedy        bool
 	}{
-		{"go1.27.3", compileError, true},
-		{"go1.28rc1 X:nodwarf5", compileError, true},
-		{"go1.26.8", compileError, false},
-		{"go1.27.3", "go: module lookup disabled", false},
+		{"go1.28.3", compileError, true},
+		{"go1.29rc1 X:nodwarf5", compileError, true},
+		{"go1.27.5", compileError, false},
+		{"go1.28.3", "go: module lookup disabled", false},
 	} {
 		// Like the go command, this script compiles other packages after the error.
 		script := fmt.Sprintf("#!/bin/sh\n[ $1 = env ] && echo '%s' && exit\necho \"$*\n%s\n%s\" >&2\nexit 1\n",
@@ -188,7 +188,7 @@ func TestFailedBuildWithNewerGoNamesTheRemedy(t *testing.T) {
 		t.Setenv("PATH", tools)
 		_, err := Build(t.Context(), Request{Version: "3.6.13", CacheDir: t.TempDir()})
 		text := fmt.Sprint(err)
-		if !strings.Contains(text, c.output) || strings.Contains(text, "GOTOOLCHAIN=go1.26.0") != c.wantRemedy {
+		if !strings.Contains(text, c.output) || strings.Contains(text, "GOTOOLCHAIN=go1.27.0") != c.wantRemedy {
 			t.Errorf("%s: got %.300s, want %q and the remedy GOTOOLCHAIN: %t", c.goVersion, text, c.output, c.wantRemedy)
 		}
 		if !strings.Contains(text, "-tags=http2legacy") {
