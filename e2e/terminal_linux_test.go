@@ -28,7 +28,7 @@ var _ = Describe("a terminal", Label("cli", "etcd"), func() {
 			"check", absolute(kubernetesBackup), "--out", u.home+"/out")
 		Expect(text).To(And(ContainSubstring("reading backup"), ContainSubstring("starting the restored cluster")))
 		var screen []string // the final screen contents
-		for _, line := range strings.Split(text, "\r\n") {
+		for line := range strings.SplitSeq(text, "\r\n") {
 			states := strings.Split(line, eraseLine)
 			for _, state := range states[:len(states)-1] {
 				Expect(utf8.RuneCountInString(state)).To(BeNumerically("<", columns), "the progress line must not wrap: %q", state)

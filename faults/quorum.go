@@ -127,8 +127,7 @@ func observeQuorum(ctx context.Context, o *Outage, urls map[string]string) (Proo
 	if err != nil && timedOut && o.Traits().Degrades() {
 		return Proof{At: proof.At, Reason: "no member served a linearizable read, but not every member stayed without a leader"}, nil
 	}
-	var kept quorumKeptError
-	if errors.As(err, &kept) {
+	if kept, ok := errors.AsType[quorumKeptError](err); ok {
 		return Proof{At: proof.At, Reason: kept.reason, Committed: commitsWrite(ctx, o)}, await.Err(ctx)
 	}
 	if err != nil {

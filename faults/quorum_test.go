@@ -39,7 +39,7 @@ func TestOpenPortIsIgnoredOnlyIfTheAddressWasReleased(t *testing.T) {
 		"a container may be running":        {node: unwatchedNode{}, releases: true},
 		"a local process has left its port": {node: new(exitedNode)},
 	} {
-		site := releasingSite{singleNodeSite: singleNodeSite{node: c.node}, releases: c.releases}
+		site := releasingSite{node: c.node, releases: c.releases}
 		layout, err := harness.NewLayout(site, 1, "token")
 		if err != nil {
 			t.Fatal(err)

@@ -24,7 +24,7 @@ func addRestoreEtcdFlag(flags *pflag.FlagSet, settings *string) {
 
 // checkRestoreEtcdFlags returns a usage error for an --etcd-flag with which a backup must not, or cannot, be restored on a build.
 func (h *hostFlags) checkRestoreEtcdFlags(ctx context.Context, etcd, settings string) error {
-	s := spec.Spec{Request: spec.Request{Etcd: etcd, EtcdFlags: settings}}
+	s := spec.Spec{Etcd: etcd, EtcdFlags: settings}
 	if err := spec.CheckEtcdFlagsForBackup(s); err != nil {
 		return usage(err)
 	}

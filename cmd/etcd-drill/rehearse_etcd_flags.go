@@ -22,7 +22,7 @@ func (r *rehearseCommand) checkEtcdFlags(ctx context.Context) error {
 		return err
 	}
 	// The mode decides whether other builds run.
-	return r.checkBuilds(ctx, spec.Spec{Request: spec.Request{Etcd: r.spec.Etcd, EtcdFlags: r.spec.EtcdFlags}})
+	return r.checkBuilds(ctx, spec.Spec{Etcd: r.spec.Etcd, EtcdFlags: r.spec.EtcdFlags})
 }
 
 // checkBuildsOfAll returns the first error of checkBuilds.

@@ -36,7 +36,7 @@ func TestAMistakeInATestIsItsFailureAndTheReportsReason(t *testing.T) {
 	g := gomega.NewWithT(t)
 	spec := smallSpec(t)
 	spec.Members = 1
-	test := &failedTest{lastCleanup{fatalRecorder: fatalRecorder{TB: t}}}
+	test := &failedTest{lastCleanup{TB: t}}
 	etcd := drilltest.Start(test, spec)
 
 	lines := failureOf(func() { etcd.Inject(faults.SlowNetwork(faults.All)) })

@@ -50,7 +50,7 @@ fi`
 func startToFail(t *testing.T, spec drill.Spec) (*drilltest.Cluster, *lastCleanup) {
 	t.Setenv("TMPDIR", t.TempDir()) // a failed test keeps its run directory
 	spec.Members = 1
-	recorder := &lastCleanup{fatalRecorder: fatalRecorder{TB: t}}
+	recorder := &lastCleanup{TB: t}
 	return drilltest.Start(recorder, spec), recorder
 }
 

@@ -27,7 +27,7 @@ func smallSpec(t *testing.T) drill.Spec {
 func TestAWorkloadIsVerifiedWhenTheTestEnds(t *testing.T) {
 	spec := smallSpec(t)
 	spec.Members = 1
-	recorder := &lastCleanup{fatalRecorder: fatalRecorder{TB: t}}
+	recorder := &lastCleanup{TB: t}
 	etcd := drilltest.Start(recorder, spec)
 	requireFailure(t, "Call StartWorkload first", func() { etcd.Do("writes: 1") })
 	etcd.StartWorkload()

@@ -40,7 +40,7 @@ func hashAt(ctx context.Context, client *clientv3.Client, revision int64) (membe
 	if revision == 0 {
 		revision = resp.Header.GetRevision()
 	}
-	return memberHash{hashRange: hashRange{from: max(resp.CompactRevision, 0), to: revision}, value: resp.Hash}, nil
+	return memberHash{from: max(resp.CompactRevision, 0), to: revision, value: resp.Hash}, nil
 }
 
 // awaitHash is like hashAt, but connects to the member and waits for its response.

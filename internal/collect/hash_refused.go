@@ -45,8 +45,7 @@ func requestHash(ctx context.Context, client *clientv3.Client, revision int64) (
 // isRefusal reports whether err is the member's own response, and concerns neither its availability nor the client's permissions.
 func isRefusal(err error) bool {
 	var code codes.Code
-	var etcdErr rpctypes.EtcdError
-	if errors.As(err, &etcdErr) {
+	if etcdErr, ok := errors.AsType[rpctypes.EtcdError](err); ok {
 		code = etcdErr.Code()
 	} else if s, ok := status.FromError(err); ok {
 		code = s.Code()

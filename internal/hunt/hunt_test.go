@@ -37,7 +37,7 @@ func failed(t *testing.T, args string, findings ...verify.Finding) Rehearsal {
 	for i := range findings {
 		findings[i].Outcome = verify.Damaged
 	}
-	return Rehearsal{Number: 1, Case: Case{Command: Command{Flags: NewFlags(strings.Fields(args))}}, Report: report.Report{
+	return Rehearsal{Number: 1, Command: Command{Flags: NewFlags(strings.Fields(args))}, Report: report.Report{
 		Folder:  t.TempDir(),
 		Runtime: report.Runtime{EtcdVersion: "3.7.5"},
 		Verdict: verify.Verdict{Outcome: verify.Damaged, Findings: findings, FindingCount: len(findings)},

@@ -210,7 +210,7 @@ func (m *Meter) recordLeader(member string, term uint64, previous role) role {
 	case previous == recordedLeader && member == leaders[last].Member:
 	case previous == unknownRole && lacksTerm:
 	case last < 0 || isNewTerm || previous == follower:
-		m.measured.Leaders = append(leaders, ledger.Leadership{Member: member, Period: ledger.Period{From: now}})
+		m.measured.Leaders = append(leaders, ledger.Leadership{Member: member, From: now})
 		last++
 		previous = recordedLeader
 	case term != leaders[last].Term || member != leaders[last].Member:

@@ -191,7 +191,7 @@ func summarize(requests []*ordinaryRequest, end time.Time) (sample ledger.Sample
 		}
 		count.Failed++
 		if r.sentAt.Sub(lastFailed) > failureSpacing {
-			sample.Failures = append(sample.Failures, ledger.Failures{Period: ledger.Period{From: r.sentAt}})
+			sample.Failures = append(sample.Failures, ledger.Failures{From: r.sentAt})
 		}
 		lastFailed = r.sentAt
 		current := &sample.Failures[len(sample.Failures)-1]

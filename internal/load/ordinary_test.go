@@ -26,8 +26,8 @@ func TestSummarize(t *testing.T) {
 		Reads:   ledger.Requests{Sent: 23, Failed: 4},
 		Pending: 2,
 		Failures: []ledger.Failures{
-			{Period: ledger.Period{From: at(2), To: at(5)}},
-			{Period: ledger.Period{From: at(20), To: at(22)}, AtLeast: true},
+			{From: at(2), To: at(5)},
+			{From: at(20), To: at(22), AtLeast: true},
 		},
 	}
 	if got := summarize(requests, at(len(results))); !reflect.DeepEqual(got, want) {

@@ -16,7 +16,7 @@ func TestDifferenceAnswer(t *testing.T) {
 	}{
 		"no changes": {Difference{}, "none", []string{"no keys have changed in the running cluster since the backup"}},
 		"report from an earlier release": {
-			Difference{Changes: Changes{New: 7}, Revisions: 9, Keys: keys}, "7 keys",
+			Difference{New: 7, Revisions: 9, Keys: keys}, "7 keys",
 			[]string{
 				"0 modified and 7 created in the 9 revisions since the backup",
 				`keys: "/a", "/b", "/c", "/d", "/e", and 2 more`,
@@ -24,7 +24,7 @@ func TestDifferenceAnswer(t *testing.T) {
 		},
 		"Kubernetes": {
 			Difference{
-				Changes:   Changes{New: 7, Deleted: 20},
+				New: 7, Deleted: 20,
 				Revisions: 400,
 				Resources: map[string]Changes{"pods": {New: 6}, "events": {Deleted: 19}, "secrets": {Deleted: 1}},
 				Groups: []ChangeGroup{
@@ -54,7 +54,7 @@ func TestDifferenceAnswer(t *testing.T) {
 }
 
 func TestDifferenceKeepsTheClassOfAMissedTarget(t *testing.T) {
-	for _, d := range []Difference{{}, {Changes: Changes{New: 7}}} {
+	for _, d := range []Difference{{}, {New: 7}} {
 		if got := d.answer(answer{Class: Failed}).Class; got != Failed {
 			t.Errorf("%+v: got class %q, want %q", d, got, Failed)
 		}

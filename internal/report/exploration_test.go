@@ -22,9 +22,9 @@ func TestExplorationToleratesFewRehearsalsWithoutVerdict(t *testing.T) {
 		{passed: 99, noVerdict: 1, exploration: &Exploration{Sweep: &Sweep{}}, want: NoVerdict},
 		{passed: 99, noVerdict: 1, failed: 1, exploration: &Exploration{}, want: Failed},
 		{passed: 99, noVerdict: 1, want: NoVerdict},
-		{passed: 1, failed: 1, exploration: &Exploration{Hunt: Hunt{KnownRehearsals: []int{2}}}, want: Passed},
-		{passed: 1, failed: 2, exploration: &Exploration{Hunt: Hunt{KnownRehearsals: []int{2}}}, want: Failed},
-		{failed: 1, exploration: &Exploration{Hunt: Hunt{KnownRehearsals: []int{1}}}, want: NoVerdict},
+		{passed: 1, failed: 1, exploration: &Exploration{KnownRehearsals: []int{2}}, want: Passed},
+		{passed: 1, failed: 2, exploration: &Exploration{KnownRehearsals: []int{2}}, want: Failed},
+		{failed: 1, exploration: &Exploration{KnownRehearsals: []int{1}}, want: NoVerdict},
 	} {
 		all := slices.Concat(drills(c.passed, verify.Intact), drills(c.noVerdict, verify.Inconclusive), drills(c.failed, verify.Damaged))
 		if got := (Summary{Drills: all, Exploration: c.exploration}).Result(); got != c.want {

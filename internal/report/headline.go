@@ -30,14 +30,14 @@ func Headline(r Report) string {
 		}
 		return backup + ", not compared"
 	}
-	i := strings.LastIndex(r.Title, TitleRestoredAs)
+	subject, restoredAs, found := strings.CutLast(r.Title, TitleRestoredAs)
 	switch {
-	case i < 0:
+	case !found:
 		return r.Title + TitleNotCompleted
 	case r.Plan == nil && r.Runbook == nil:
-		return r.Title[:i] + ", not restored"
+		return subject + ", not restored"
 	}
-	return r.Title[:i] + ", restore attempted as " + r.Title[i+len(TitleRestoredAs):]
+	return subject + ", restore attempted as " + restoredAs
 }
 
 // restoreInTitle matches the title of a backup check that started a restore. It captures the text before the size of the test cluster, the

@@ -25,10 +25,10 @@ func TestHistorySeparatesKinds(t *testing.T) {
 		run(intactDrill(), time.Minute), run(restartedDrill(), time.Millisecond),
 	})
 	want := []report.KindSummary{
-		{Kind: report.KindCheck, Tally: report.Tally{Runs: 2, Passed: 2}, Median: 2 * time.Second, Longest: 3 * time.Second},
-		{Kind: report.KindRunbook, Tally: report.Tally{Runs: 1, Failed: 1}, Median: time.Minute, Longest: time.Minute},
-		{Kind: report.KindRehearsal, Tally: report.Tally{Runs: 2, Passed: 2, WithoutRestore: 1}, Median: time.Minute, Longest: time.Minute},
-		{Kind: report.KindGameDay, Tally: report.Tally{Runs: 1, Passed: 1}, Median: time.Hour, Longest: time.Hour},
+		{Kind: report.KindCheck, Runs: 2, Passed: 2, Median: 2 * time.Second, Longest: 3 * time.Second},
+		{Kind: report.KindRunbook, Runs: 1, Failed: 1, Median: time.Minute, Longest: time.Minute},
+		{Kind: report.KindRehearsal, Runs: 2, Passed: 2, WithoutRestore: 1, Median: time.Minute, Longest: time.Minute},
+		{Kind: report.KindGameDay, Runs: 1, Passed: 1, Median: time.Hour, Longest: time.Hour},
 	}
 	if !slices.Equal(h.Kinds, want) {
 		t.Errorf("got %+v\nwant %+v", h.Kinds, want)

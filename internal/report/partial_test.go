@@ -52,7 +52,7 @@ func TestEachKindOfFindingHasOneLine(t *testing.T) {
 	if got := strings.Join(r.findingLines(), "\n"); got != want {
 		t.Errorf("got %s, want %v", got, want)
 	}
-	for _, kind := range strings.Fields("a b c d e f g h i j k") {
+	for kind := range strings.FieldsSeq("a b c d e f g h i j k") {
 		r.Verdict.Findings = append(r.Verdict.Findings, verify.Finding{Kind: verify.Kind(kind), Outcome: verify.Damaged})
 	}
 	if got := r.findingLines(); len(got) != maxShownFindings {

@@ -130,10 +130,10 @@ func TestJSONArraysAreNeverNull(t *testing.T) {
 func TestEveryFieldHasAStableName(t *testing.T) {
 	for _, value := range []any{report.Report{}, report.Summary{}, report.RTO{}, report.Part{}, report.Plan{}, report.Skip{}} {
 		typ := reflect.TypeOf(value)
-		for i := range typ.NumField() {
-			name, _, _ := strings.Cut(typ.Field(i).Tag.Get("json"), ",")
-			if typ.Field(i).IsExported() && (name == "" || strings.ToLower(name[:1]) != name[:1]) {
-				t.Errorf("%s.%s has the JSON name %q, want one that starts in lowercase", typ.Name(), typ.Field(i).Name, name)
+		for field := range typ.Fields() {
+			name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
+			if field.IsExported() && (name == "" || strings.ToLower(name[:1]) != name[:1]) {
+				t.Errorf("%s.%s has the JSON name %q, want one that starts in lowercase", typ.Name(), field.Name, name)
 			}
 		}
 	}

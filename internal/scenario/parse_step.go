@@ -50,8 +50,7 @@ func ParseStep(text string) (Step, error) {
 	if err == nil {
 		step, err = stepParser{}.step(node)
 	}
-	var mistake *Error
-	if errors.As(err, &mistake) {
+	if mistake, ok := errors.AsType[*Error](err); ok {
 		mistake.Line = 0
 	}
 	step.Line = 0

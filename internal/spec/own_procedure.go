@@ -18,7 +18,7 @@ func OwnProcedure(distribution, backup string) string {
 	if !distributionOf(source).OwnRestore && distribution != "kops" { // kOps is recognized on a host, but not in a backup
 		return ""
 	}
-	p := procedure{Runbook: Runbook{Backup: backup}, source: source, token: identity.FreshToken()}
+	p := procedure{Backup: backup, source: source, token: identity.FreshToken()}
 	var paragraphs []string
 	for _, step := range loadSteps(source.Distribution, p.placeholders()) {
 		if !step.scriptOnly {

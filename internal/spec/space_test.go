@@ -43,7 +43,7 @@ func TestCheckResourcesReportsInsufficientSpace(t *testing.T) {
 			t.Errorf("%q does not contain %q", err, part)
 		}
 	}
-	if err := CheckResources(dir, Spec{Request: Request{Members: 0}}, harness.Abilities{}); err != nil {
+	if err := CheckResources(dir, Spec{Members: 0}, harness.Abilities{}); err != nil {
 		t.Errorf("got %v for an empty spec, want no error", err)
 	}
 }

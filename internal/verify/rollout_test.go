@@ -24,7 +24,7 @@ func TestRolloutIsJudgedFromTheReadings(t *testing.T) {
 		"the reading is empty":  {of(Versions{}, Versions{}), Inconclusive, 0},
 		"a member was not read": {&Rollout{Members: []VersionReading{{Member: "m2", Reported: upgraded, Expected: upgraded}}}, Inconclusive, 0},
 	} {
-		history := Verdict{Outcome: Intact}.With(Afterwards{Verdict: Verdict{Outcome: Intact}})
+		history := Verdict{Outcome: Intact}.With(Afterwards{Outcome: Intact})
 		got := CombineHistories(Evidence{
 			Required: Required{}.With(CheckCrashTest, CheckRollout).For([]string{"m1"}, CheckRollout),
 			Scenario: &Scenario{LastSteps: []string{"the last step"}, Finished: true, Rollout: c.rollout},

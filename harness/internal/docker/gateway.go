@@ -17,7 +17,7 @@ import (
 // Docker 27.0 to 28.0.0 append the prefix length to an IPv6 gateway (github.com/moby/moby/pull/49520), and Podman with CNI reports a
 // missing gateway as "<nil>".
 func fixGateways() client.Opt {
-	return client.WithResponseHook(func(response *http.Response) {
+	return client.WithHTTPResponseHook(func(response *http.Response) {
 		if response.Request == nil || !strings.Contains(response.Request.URL.Path, "/networks") || response.Body == nil {
 			return
 		}

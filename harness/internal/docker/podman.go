@@ -58,12 +58,10 @@ func createOnPodman(ctx context.Context, engine *client.Client, options client.C
 		container.CreateRequest
 		UnsetEnv []string
 	}{
-		CreateRequest: container.CreateRequest{
-			Config:           &config,
-			HostConfig:       cmp.Or(options.HostConfig, &container.HostConfig{}),
-			NetworkingConfig: options.NetworkingConfig,
-		},
-		UnsetEnv: unset,
+		Config:           &config,
+		HostConfig:       cmp.Or(options.HostConfig, &container.HostConfig{}),
+		NetworkingConfig: options.NetworkingConfig,
+		UnsetEnv:         unset,
 	})
 	if err != nil {
 		return "", err

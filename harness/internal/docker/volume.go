@@ -22,7 +22,7 @@ import (
 // newVolume creates a volume and its helper container. The helper is never started; it only lets the engine copy files to and from the
 // volume.
 func (s *site) newVolume(ctx context.Context, name string) (mountable, error) {
-	d := &volume{diskFaults: diskFaults{site: s, name: name}, volume: s.name(name)}
+	d := &volume{site: s, name: name, volume: s.name(name)}
 	labels := s.labels(map[string]string{labelDisk: name})
 	var err error
 	if s.backing != nil {

@@ -10,7 +10,7 @@ import (
 
 func TestFillReportClassifiesUnreadObjects(t *testing.T) {
 	key := func(path string, encrypted bool) kubediff.Key {
-		return kubediff.Key{Path: path, Meta: kubediff.Meta{Encrypted: encrypted}}
+		return kubediff.Key{Path: path, Encrypted: encrypted}
 	}
 	for name, c := range map[string]struct {
 		unread    Unread

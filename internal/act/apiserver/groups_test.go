@@ -33,9 +33,9 @@ func smallServer(w http.ResponseWriter, r *http.Request) {
 
 func TestEachAPIGroupGetsAResult(t *testing.T) {
 	key := func(path, apiVersion, kind string) kubediff.Key {
-		return kubediff.Key{Path: path, Revision: 3, Meta: kubediff.Meta{APIVersion: apiVersion, Kind: kind, Namespace: "n", Name: "a"}}
+		return kubediff.Key{Path: path, Revision: 3, APIVersion: apiVersion, Kind: kind, Namespace: "n", Name: "a"}
 	}
-	healthy := kubediff.Key{Path: "configmaps/n/a", Revision: 2, Meta: kubediff.Meta{APIVersion: "v1", Kind: "ConfigMap", UID: "u"}}
+	healthy := kubediff.Key{Path: "configmaps/n/a", Revision: 2, APIVersion: "v1", Kind: "ConfigMap", UID: "u"}
 	for name, c := range map[string]struct {
 		key   kubediff.Key
 		group string

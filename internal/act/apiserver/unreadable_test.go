@@ -49,7 +49,7 @@ func TestObjectWithCorruptKindBelongsToTheResourceInItsPath(t *testing.T) {
 		{"deployments/default/a", "shop.example/v1", "Deployment", false},
 		{"shop.example/deployments/default/a", "shop.example/v1", "Deployment", false},
 	} {
-		key := kubediff.Key{Path: c.path, Meta: kubediff.Meta{APIVersion: c.apiVersion, Kind: c.kind}}
+		key := kubediff.Key{Path: c.path, APIVersion: c.apiVersion, Kind: c.kind}
 		if got := belongsTo(key, deployments); got != c.want {
 			t.Errorf("%s with kind %s of %s: got %t, want %t", c.path, c.kind, c.apiVersion, got, c.want)
 		}

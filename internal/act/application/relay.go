@@ -167,7 +167,7 @@ func (r *Relay) Pin(clientURLs map[string]string) {
 	r.update(func() {
 		clear(r.processes)
 		for name, clientURL := range clientURLs {
-			r.processes[name] = &process{Process: presence.Process{Start: 1}, pinnedURL: clientURL}
+			r.processes[name] = &process{Start: 1, pinnedURL: clientURL}
 		}
 		r.held = false
 	})

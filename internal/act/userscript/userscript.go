@@ -66,8 +66,7 @@ func (s Script) Run(ctx context.Context) (code int, err error) {
 	if _, writeErr := output.WriteString(endMark); writeErr == nil {
 		<-logDone
 	}
-	var exitErr *harness.ExitError
-	if errors.As(err, &exitErr) {
+	if exitErr, ok := errors.AsType[*harness.ExitError](err); ok {
 		return exitErr.Code, nil
 	}
 	if err != nil {

@@ -56,7 +56,7 @@ type timestamp struct {
 }
 
 func exactTimestamp(at time.Time, source TimeSource) timestamp {
-	return timestamp{BackupTime: BackupTime{At: at, Source: source}}
+	return timestamp{At: at, Source: source}
 }
 
 // latest returns the latest instant that the timestamp can represent.

@@ -38,8 +38,7 @@ func escapeError(err error) error {
 	if err == nil || recovery.IsPrintable(err.Error()) {
 		return err
 	}
-	var sourceErr *recovery.SourceError
-	if errors.As(err, &sourceErr) {
+	if sourceErr, ok := errors.AsType[*recovery.SourceError](err); ok {
 		sourceErr.Path = DisplayName(sourceErr.Path)
 		sourceErr.Why = shell.Escape(sourceErr.Why)
 		sourceErr.Remedy = shell.Escape(sourceErr.Remedy)

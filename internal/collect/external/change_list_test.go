@@ -16,7 +16,7 @@ import (
 func TestChangeListIsRankedAndKeepsEveryByte(t *testing.T) {
 	var want []changedKey
 	add := func(kind report.ChangeKind, routine bool, key ledger.Key) {
-		want = append(want, changedKey{ChangeClass: report.ChangeClass{Change: kind, Routine: routine}, Key: key})
+		want = append(want, changedKey{Change: kind, Routine: routine, Key: key})
 	}
 	for b := range 256 {
 		add(report.KeyDeleted, false, ledger.Key([]byte{'z', byte(b)}))

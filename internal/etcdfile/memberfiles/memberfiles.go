@@ -132,7 +132,7 @@ func Read(layout Layout, examine Examiner) (*Files, error) {
 	}
 	entries, err := os.ReadDir(layout.SnapDir)
 	if errors.Is(err, fs.ErrPermission) { // the WAL is still usable
-		f.Database = &Database{Source: recovery.Source{Path: layout.DB()}, Err: err}
+		f.Database = &Database{Path: layout.DB(), Err: err}
 	}
 	for _, entry := range entries {
 		path := filepath.Join(layout.SnapDir, entry.Name())

@@ -68,7 +68,7 @@ func writeEmptyDatabase(t *testing.T, path string) {
 func TestWouldStart(t *testing.T) {
 	type databases = map[string]Database
 	at := func(index uint64, version string) Database {
-		return Database{Source: recovery.Source{RaftIndex: index, ClusterVersion: version}}
+		return Database{RaftIndex: index, ClusterVersion: version}
 	}
 	for name, c := range map[string]struct {
 		first     uint64

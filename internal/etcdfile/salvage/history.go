@@ -137,7 +137,7 @@ func (h *history) addWrite(index uint64, w write) {
 	if put := w.put; put != nil {
 		hash := h.hashPut(put.GetKey(), put.GetValue(), put.GetLease())
 		earlier, exists := h.puts[hash]
-		h.puts[hash] = loggedPut{mark: mark{index: index}, isRepeated: earlier.isRepeated || exists && earlier.index != index}
+		h.puts[hash] = loggedPut{index: index, isRepeated: earlier.isRepeated || exists && earlier.index != index}
 		use.isInherited = use.isInherited || inherits(put)
 		if use.lease = put.GetLease(); use.lease != 0 {
 			h.lastPutWith[use.lease] = index

@@ -124,7 +124,7 @@ func (m Machine) all(has func(version string) bool) bool {
 // supportedFaults returns the faults that are drawn, and that the machine can inject.
 func (m Machine) supportedFaults() (supported []faults.Traits) {
 	for _, name := range drawnFaults() {
-		if traits := (spec.Spec{Request: spec.Request{Fault: name, Lose: faults.All}}).FaultTraits(); traits.Unable(m.Abilities) == nil {
+		if traits := (spec.Spec{Fault: name, Lose: faults.All}).FaultTraits(); traits.Unable(m.Abilities) == nil {
 			supported = append(supported, traits)
 		}
 	}
@@ -133,19 +133,19 @@ func (m Machine) supportedFaults() (supported []faults.Traits) {
 
 // unableToCrash returns the reason why the machine cannot run crash points, or nil if it can.
 func (m Machine) unableToCrash() error {
-	return spec.Needs(spec.Spec{Request: spec.Request{Fault: "kill", Lose: faults.All, Interrupt: spec.InterruptDefragmentation}})(m.Abilities)
+	return spec.Needs(spec.Spec{Fault: "kill", Lose: faults.All, Interrupt: spec.InterruptDefragmentation})(m.Abilities)
 }
 
 // unable returns the reason why the machine cannot run a value, or nil if it can.
 func (m Machine) unable(d Dimension, value string) error {
 	if d.Name == "fault" {
-		return spec.Spec{Request: spec.Request{Fault: value, Lose: faults.All}}.FaultTraits().Unable(m.Abilities)
+		return spec.Spec{Fault: value, Lose: faults.All}.FaultTraits().Unable(m.Abilities)
 	}
 	if d.Name == "during" && value == string(spec.LeaderPartition) {
 		return m.Abilities.Cut
 	}
 	since := d.since
-	if d.Name == "history" && (spec.Spec{Request: spec.Request{History: value}}).HasEpisode(spec.EpisodeDowngrade) {
+	if d.Name == "history" && (spec.Spec{History: value}).HasEpisode(spec.EpisodeDowngrade) {
 		since = etcdversion.FirstWithDowngrade
 	}
 	if value != "" && since != "" && !m.isAtLeast(since) {

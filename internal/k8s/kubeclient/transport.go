@@ -13,7 +13,7 @@ import (
 //
 // Unlike kubectl, the client ignores Retry-After, because the time until such a server responds is part of a drill's result.
 func NewLocal(server, token string, authority []byte) (*Client, error) {
-	return newClient(&rest.Config{Host: server, BearerToken: token, TLSClientConfig: rest.TLSClientConfig{CAData: authority}}, retryBriefly)
+	return newClient(&rest.Config{Host: server, BearerToken: token, CAData: authority}, retryBriefly)
 }
 
 func newClient(config *rest.Config, retry retryPolicy) (*Client, error) {

@@ -8,7 +8,7 @@ import (
 )
 
 func key(path string, revision int64, uid string) kubediff.Key {
-	return kubediff.Key{Path: path, Revision: revision, Meta: kubediff.Meta{UID: uid, Opaque: uid == ""}}
+	return kubediff.Key{Path: path, Revision: revision, UID: uid, Opaque: uid == ""}
 }
 
 func configMap(name string, revision int64, uid string) kubediff.Object {

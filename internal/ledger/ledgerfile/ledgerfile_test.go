@@ -177,8 +177,8 @@ func fill(v reflect.Value, random *rand.Rand) {
 			fill(v.Index(v.Len()-1), random)
 		}
 	default:
-		for i := range v.NumField() { // panics for a new type of field
-			fill(v.Field(i), random)
+		for _, field := range v.Fields() { // panics for a new type of field
+			fill(field, random)
 		}
 	}
 }

@@ -12,7 +12,7 @@ import (
 // runDay runs the next day's job, and returns its file and its result.
 func (w *world) runDay() (string, report.Result) {
 	w.clock = w.clock.Add(24 * time.Hour)
-	j := &job{system: w, Config: Config{Dir: w.dir, Policy: w.policy, Timeout: time.Hour}}
+	j := &job{system: w, Dir: w.dir, Policy: w.policy, Timeout: time.Hour}
 	j.Options.Folder = w.dir
 	w.job = j
 	if err := j.run(w.t.Context()); err != nil {

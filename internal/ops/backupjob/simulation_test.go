@@ -291,7 +291,7 @@ func (w *world) upload(_ context.Context, file string) error {
 
 // runJob runs the real job. A kill runs no code except for releasing the lock.
 func (w *world) runJob() (result report.Job, err error) {
-	j := &job{system: w, Config: Config{Dir: w.dir, Policy: w.policy, Upload: "upload", Timeout: time.Hour}}
+	j := &job{system: w, Dir: w.dir, Policy: w.policy, Upload: "upload", Timeout: time.Hour}
 	j.Options.Folder = w.dir
 	w.job = j
 	defer func() {

@@ -237,7 +237,7 @@ func TestUndoRequiresTheKeptDataAndTheSameLayout(t *testing.T) {
 	refused := func(want error) job {
 		return func(t *testing.T, d *Dir, _ string) { wantError(t, d.StageUndo(nil), want) }
 	}
-	host{Layout: Layout{DataDir: h.DataDir}}.run(t, refused(ErrLayout), "")
+	host{DataDir: h.DataDir}.run(t, refused(ErrLayout), "")
 	check(t, os.RemoveAll(h.status(t).History[0].Kept.WALDir))
 	h.run(t, refused(ErrIncomplete), "")
 	wantData(t, h.Layout, "new")

@@ -34,7 +34,7 @@ type host struct {
 
 // hostKinds returns functions that set up a host without data under a root directory.
 func hostKinds() map[string]func(t *testing.T, root string) host {
-	plain := func(root string) host { return host{root: root, Layout: Layout{DataDir: root + "/data"}} }
+	plain := func(root string) host { return host{root: root, DataDir: root + "/data"} }
 	withWAL := func(walDir string) func(*testing.T, string) host {
 		return func(_ *testing.T, root string) host {
 			h := plain(root)

@@ -58,7 +58,7 @@ func faultGroups() []faultGroup {
 	} {
 		group := faultGroup{check: requirement.check}
 		for _, name := range faults.Names() {
-			if requirement.appliesTo(spec.Spec{Request: spec.Request{Fault: name, Lose: faults.All}}.FaultTraits()) {
+			if requirement.appliesTo(spec.Spec{Fault: name, Lose: faults.All}.FaultTraits()) {
 				group.names = append(group.names, name)
 			}
 		}
@@ -71,7 +71,7 @@ func faultGroups() []faultGroup {
 func faultFindings(ctx context.Context, cfg host.Config) (findings []Finding) {
 	for _, group := range faultGroups() {
 		names := strings.Join(group.names, ", ")
-		cfg.Needs = spec.Needs(spec.Spec{Request: spec.Request{Fault: strings.Join(group.names, ","), Lose: faults.All}})
+		cfg.Needs = spec.Needs(spec.Spec{Fault: strings.Join(group.names, ","), Lose: faults.All})
 		selection, err := Select(ctx, cfg)
 		finding := Finding{What: group.check, State: Yes, Detail: "runtime " + selection.Runtime, Impact: "tests can inject " + names}
 		switch {

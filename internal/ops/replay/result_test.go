@@ -26,9 +26,9 @@ func TestFindDoubt(t *testing.T) {
 		"confirmed by the last witness":   {rejections: 3, witnessed: []uint64{1, 3}},
 		"confirmed by the first witness":  {rejections: 3, witnessed: []uint64{3, 1}},
 	} {
-		r := &replay{Options: Options{Before: c.before}, traces: []trace{c.trace}}
+		r := &replay{Before: c.before, traces: []trace{c.trace}}
 		own := &base{own: &source{}}
-		a := attempt{plan: plan{base: own}, revision: 5, position: wal.Position{Index: 9}, rejections: c.rejections}
+		a := attempt{base: own, revision: 5, position: wal.Position{Index: 9}, rejections: c.rejections}
 		for _, rejections := range c.witnessed {
 			a.testimonies = append(a.testimonies, testimony{witness: own, rejections: rejections})
 		}

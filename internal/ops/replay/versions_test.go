@@ -75,7 +75,7 @@ func TestPromotedLearnersCountAsVoters(t *testing.T) {
 	for _, id := range []uint64{2, 3} {
 		learner := member{ID: id, PeerURLs: []string{fmt.Sprint("http://127.0.0.1:", id)}, IsLearner: true}
 		learners[fmt.Sprint(id)], _ = json.Marshal(learner)
-		promotion, _ := json.Marshal(changeDetails{member: member{ID: id}, IsPromote: true})
+		promotion, _ := json.Marshal(changeDetails{ID: id, IsPromote: true})
 		early = early.with(raftpb.EntryConfChange,
 			marshal(&raftpb.ConfChange{Type: new(raftpb.ConfChangeAddLearnerNode), NodeId: &id, Context: learners[fmt.Sprint(id)]}))
 		early = early.with(raftpb.EntryConfChange,

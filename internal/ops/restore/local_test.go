@@ -14,8 +14,8 @@ func TestCancelingARestoreAfterAnEarlierOneRequiresItsPlan(t *testing.T) {
 	interrupted.Phase = datadir.Staged
 	interrupted.Cancelable = true
 	local := localData{
-		Status: datadir.Status{History: []datadir.Job{earlier.Job}, Pending: &interrupted.Job},
-		jobs:   []job{earlier, interrupted},
+		History: []datadir.Job{earlier.Job}, Pending: &interrupted.Job,
+		jobs: []job{earlier, interrupted},
 	}
 	if _, err := local.undoTarget(Plan{}); !errors.Is(err, ErrUnfinished) {
 		t.Errorf("without a plan: got %v, want %v", err, ErrUnfinished)
@@ -34,7 +34,7 @@ func TestJournalKeepsAMemberNameWithASpace(t *testing.T) {
 }
 
 func TestResumedRestoreUsesItsOwnFileFromADirectory(t *testing.T) {
-	j := job{Job: datadir.Job{Meta: map[string]string{metaBackup: "/backups/monday.db"}}}
+	j := job{Meta: map[string]string{metaBackup: "/backups/monday.db"}}
 	for given, want := range map[string]string{"/backups/": "/backups/monday.db", "/back": "/back", "/copy.db": "/copy.db"} {
 		if got := j.backupIn(given); got != want {
 			t.Errorf("backupIn(%q) = %q, want %q", given, got, want)

@@ -133,5 +133,5 @@ func (s situation) job() job {
 	for _, alarm := range s.source.Alarms {
 		meta[metaAlarms] += alarm.Member.String() + " "
 	}
-	return job{Job: datadir.Job{Kind: datadir.Restore, Plan: s.plan.String(), Meta: meta}, plan: s.plan, members: s.members}
+	return job{Kind: datadir.Restore, Plan: s.plan.String(), Meta: meta, plan: s.plan, members: s.members}
 }

@@ -63,7 +63,7 @@ func TestRestoreWithoutAPlanStartsOverIfTheRestoredDataIsLost(t *testing.T) {
 	if err := os.RemoveAll(filepath.Join(o.Local.DataDir, "member")); err != nil {
 		t.Fatal(err)
 	}
-	op := &operation{Options: o, printer: printer{w: o.Log}}
+	op := &operation{Options: o, w: o.Log}
 	if err := op.open(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -82,7 +82,7 @@ func TestSettlingAnExchangedJobIsNotReportedAsAChange(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	op := &operation{Options: o, printer: printer{w: o.Log}, dir: dir}
+	op := &operation{Options: o, w: o.Log, dir: dir}
 	if err := errors.Join(op.settle(t.Context()), dir.Close()); err != nil {
 		t.Fatal(err)
 	}

@@ -52,8 +52,7 @@ func Until(ctx context.Context, c Condition, attempt func(context.Context) error
 			if reason == nil {
 				return nil
 			}
-			var permanent permanentError
-			if errors.As(reason, &permanent) {
+			if permanent, ok := errors.AsType[permanentError](reason); ok {
 				return fmt.Errorf("wait for %s: %w", c.Name, permanent.error)
 			}
 			if last == nil || !isOutOfTime(ctx, c.Interval) {

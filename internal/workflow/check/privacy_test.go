@@ -16,10 +16,10 @@ type publishingSite struct {
 func (s publishingSite) PublishesToNetwork() bool { return s.toNetwork }
 
 func TestOnlyThisMachineMayGetABackupWithoutTLS(t *testing.T) {
-	users := spec.Spec{Request: spec.Request{UserBackup: &spec.UserBackup{File: "a.db"}}}
+	users := spec.Spec{UserBackup: &spec.UserBackup{File: "a.db"}}
 	withRunbook := users
 	withRunbook.Runbook = "restore.sh"
-	generated := spec.Spec{Request: spec.Request{UserBackup: spec.Generated("a.db")}}
+	generated := spec.Spec{UserBackup: spec.Generated("a.db")}
 	for name, c := range map[string]struct {
 		spec               spec.Spec
 		runtime            string

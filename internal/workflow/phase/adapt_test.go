@@ -12,7 +12,7 @@ import (
 // etcd 3.5.1 to 3.5.19 does not store the names of members that joined as learners.
 func TestOriginalSizeCountsUnnamedMembers(t *testing.T) {
 	source := recovery.Source{Members: []ledger.MemberSeat{{ID: 1, Name: "a"}, {ID: 2, Learner: true}, {ID: 3, Learner: true}}}
-	d := New(spec.Spec{Request: spec.Request{UserBackup: &spec.UserBackup{OriginalSize: true}}}, Options{})
+	d := New(spec.Spec{UserBackup: &spec.UserBackup{OriginalSize: true}}, Options{})
 	d.AdaptToBackup(source, "")
 	if d.Spec().Members != 3 {
 		t.Errorf("got %d members, want 3", d.Spec().Members)

@@ -108,7 +108,7 @@ func newCrashTest(parent *Drill, r Recovery, origin dataOrigin) (*crashTest, err
 		d.required = d.required.With(verify.CheckLogins)
 	}
 	c := &crashTest{
-		State:   State{Drill: d},
+		Drill:   d,
 		cluster: r.Restored.Cluster,
 		origin:  origin,
 		isShort: origin == GeneratedData && !parent.TestsEtcd(),

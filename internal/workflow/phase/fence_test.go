@@ -9,7 +9,7 @@ import (
 )
 
 func TestFenceCheckIsSkippedForReusedClusterID(t *testing.T) {
-	d := &Drill{policy: policyFor(spec.Spec{Request: spec.Request{Runbook: "restore.sh"}})}
+	d := &Drill{policy: policyFor(spec.Spec{Runbook: "restore.sh"})}
 	same := harness.Attach(1, nil, harness.Access{})
 	outage := &Outage{Outage: &faults.Outage{}, Cluster: same}
 	rec := Recovery{Outage: outage, Restored: &RestoredCluster{Cluster: same}}

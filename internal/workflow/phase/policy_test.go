@@ -12,10 +12,10 @@ func TestKnownBugsAreToleratedOnlyIfTheBuildIsNotUnderTest(t *testing.T) {
 		want  bool
 	}{
 		"a rehearsal": {spec.DefaultSpec(), false},
-		"a scenario":  {spec.Spec{Request: spec.Request{Scenario: "steps: []"}}, false},
-		"a runbook":   {spec.Spec{Request: spec.Request{Runbook: "restore.sh"}}, true},
-		"a game day":  {spec.Spec{Request: spec.Request{Runbook: ByPeople}}, true},
-		"a backup":    {spec.Spec{Request: spec.Request{UserBackup: &spec.UserBackup{}}}, true},
+		"a scenario":  {spec.Spec{Scenario: "steps: []"}, false},
+		"a runbook":   {spec.Spec{Runbook: "restore.sh"}, true},
+		"a game day":  {spec.Spec{Runbook: ByPeople}, true},
+		"a backup":    {spec.Spec{UserBackup: &spec.UserBackup{}}, true},
 	} {
 		if got := policyFor(c.given).tolerateKnownBugs; got != c.want {
 			t.Errorf("%s: got %t, want %t", name, got, c.want)

@@ -47,12 +47,10 @@ func (s *State) RecordIncidents(ctx context.Context, err error, verifyData Verif
 	if errors.Is(err, readiness.ErrNotServing) {
 		err = s.recordNotServing(ctx, err, verifyData)
 	}
-	var different *collect.DatabasesDifferError
-	if errors.As(err, &different) {
+	if different, ok := errors.AsType[*collect.DatabasesDifferError](err); ok {
 		err = s.Record(verify.ErrorIncident(verify.IncidentDatabasesDiffer, different))
 	}
-	var brokenSave *brokenSaveError
-	if errors.As(err, &brokenSave) {
+	if brokenSave, ok := errors.AsType[*brokenSaveError](err); ok {
 		err = s.Conclude(verify.ErrorIncident(verify.IncidentBackupFailed, brokenSave))
 	}
 	// A survivor that misbehaved during the outage may be the reason why the run could not continue.
@@ -155,8 +153,7 @@ func Violation(kind verify.Kind, text string) error {
 
 // recordViolation records an incident if err reports that etcd misbehaved. Any other error is returned unchanged.
 func (s *State) recordViolation(err error) error {
-	var violation *verify.ViolationError
-	if errors.As(err, &violation) {
+	if violation, ok := errors.AsType[*verify.ViolationError](err); ok {
 		return s.Record(violation.Incident)
 	}
 	return err

@@ -120,7 +120,7 @@ func (x *extractor) readHistory(tx *bolt.Tx) error {
 
 // versionOf converts a record, replacing its value with a digest. It also passes the record to the census.
 func (x *extractor) versionOf(r rawRecord) keyVersion {
-	v := keyVersion{Record: ledger.Record{Rev: r.rev.Main, Sub: r.rev.Sub, Key: ledger.Key(r.kv.Key), Delete: r.tombstone}}
+	v := keyVersion{Rev: r.rev.Main, Sub: r.rev.Sub, Key: ledger.Key(r.kv.Key), Delete: r.tombstone}
 	if r.tombstone {
 		return v
 	}
