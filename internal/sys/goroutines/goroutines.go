@@ -19,7 +19,7 @@ const Signal = "quit"
 const firstLine = "SIGQUIT: quit"
 
 var (
-	headerLine   = regexp.MustCompile(`^goroutine (\d+) [^\[]*\[([^\]]*)\]:$`)
+	headerLine   = regexp.MustCompile(`^goroutine (\d+) [^\[]*\[([^\]]*)\]( \{.*\})?:$`) // profiling labels may follow the state
 	callLine     = regexp.MustCompile(`^(\S+)\([^()]*\)$`)
 	locationLine = regexp.MustCompile(`^\t(.+?:\d+)( |$)`)
 	registerLine = regexp.MustCompile(`^\w+ +0x[0-9a-f]+`)

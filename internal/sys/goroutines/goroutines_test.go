@@ -45,7 +45,7 @@ goroutine 11 [select]:
 go.etcd.io/etcd/server/v3/etcdserver.(*EtcdServer).run(0xc0006)
 	go.etcd.io/etcd/server/v3/etcdserver/server.go:850 +0x1
 
-goroutine 12 [sync.RWMutex.Lock]:
+goroutine 12 [sync.RWMutex.Lock] {grpc.method: "[a]"}:
 go.etcd.io/etcd/server/v3/etcdserver.(*EtcdServer).applyAll(0xc0006)
 	go.etcd.io/etcd/server/v3/etcdserver/server.go:970 +0x1
 
