@@ -54,7 +54,7 @@ func (r *Runtime) joinNetwork(ctx context.Context, networkID string) bool {
 // disconnectAll disconnects all containers from a network, including those that were added by joinNetwork. It ignores a network or
 // container that no longer exists, because a caller would take a NotFound error to mean that the network has been removed.
 func (r *Runtime) disconnectAll(ctx context.Context, networkID string) (wasEmpty bool, err error) {
-	inspected, err := r.engine.NetworkInspect(ctx, networkID, client.NetworkInspectOptions{})
+	inspected, err := r.inspectNetwork(ctx, networkID)
 	if isNotFound(err) {
 		return false, nil
 	}
@@ -62,11 +62,11 @@ func (r *Runtime) disconnectAll(ctx context.Context, networkID string) (wasEmpty
 		return false, err
 	}
 	var errs []error
-	for id := range inspected.Network.Containers {
+	for id := range inspected.Containers {
 		_, err := r.engine.NetworkDisconnect(ctx, networkID, client.NetworkDisconnectOptions{Container: id, Force: true})
 		if !isNotFound(err) {
 			errs = append(errs, err)
 		}
 	}
-	return len(inspected.Network.Containers) == 0, errors.Join(errs...)
+	return len(inspected.Containers) == 0, errors.Join(errs...)
 }

@@ -111,7 +111,7 @@ func (s *site) createNetwork(ctx context.Context, name string, internal bool) (i
 		if id, err = s.requestNetwork(ctx, name, options); err != nil {
 			return "", err
 		}
-		found, err := s.runtime.engine.NetworkInspect(ctx, id, client.NetworkInspectOptions{})
+		found, err := s.runtime.inspectNetwork(ctx, id)
 		if err != nil {
 			return "", fmt.Errorf("inspect network %s: %w", name, err)
 		}
@@ -119,7 +119,7 @@ func (s *site) createNetwork(ctx context.Context, name string, internal bool) (i
 			return "", fmt.Errorf("recreate network %s: %w", name, err)
 		}
 		withSubnet := options
-		withSubnet.IPAM = &network.IPAM{Config: found.Network.IPAM.Config}
+		withSubnet.IPAM = &network.IPAM{Config: found.IPAM.Config}
 		if id, err = s.requestNetwork(ctx, name, withSubnet); err == nil || ctx.Err() != nil {
 			return id, err
 		}
@@ -162,7 +162,7 @@ func remoteHost(daemonHost string) (string, bool) {
 // hasBridge reports whether this machine has the network's bridge interface with the network's gateway address. The address alone is not
 // enough, because different engines use the same address ranges.
 func (r *Runtime) hasBridge(ctx context.Context, id string) (bool, error) {
-	found, err := r.engine.NetworkInspect(ctx, id, client.NetworkInspectOptions{})
+	found, err := r.inspectNetwork(ctx, id)
 	if err != nil {
 		return false, fmt.Errorf("inspect network: %w", err)
 	}
@@ -175,7 +175,7 @@ func (r *Runtime) hasBridge(ctx context.Context, id string) (bool, error) {
 	if err != nil {
 		return false, fmt.Errorf("read addresses of %s: %w", bridge.Name, err)
 	}
-	return slices.ContainsFunc(found.Network.IPAM.Config, func(pool network.IPAMConfig) bool { return hasIP(addresses, pool.Gateway) }), nil
+	return slices.ContainsFunc(found.IPAM.Config, func(pool network.IPAMConfig) bool { return hasIP(addresses, pool.Gateway) }), nil
 }
 
 // hasIP reports whether ip is among the interface addresses.

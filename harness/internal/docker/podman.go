@@ -6,7 +6,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"net"
 	"net/http"
 	"net/url"
 	"path"
@@ -82,8 +81,7 @@ func callPodman(ctx context.Context, engine *client.Client, method, target strin
 		return err
 	}
 	request.Header.Set("Content-Type", "application/json")
-	dial := func(ctx context.Context, _, _ string) (net.Conn, error) { return engine.Dialer()(ctx) } // uses TLS if the client does
-	response, err := (&http.Transport{DialContext: dial, DisableKeepAlives: true}).RoundTrip(request)
+	response, err := transportTo(engine).RoundTrip(request)
 	if err != nil {
 		return err
 	}
