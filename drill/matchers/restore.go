@@ -48,9 +48,6 @@ type objection struct {
 
 const readTheReport = "Read the findings in the report."
 
-// String describes the matcher in the messages of Or and And.
-func (m restoreMatcher) String() string { return m.name + "()" }
-
 func reportOf(actual any) (drill.Report, bool) {
 	if c, ok := actual.(interface{ Report() drill.Report }); ok {
 		return c.Report(), true

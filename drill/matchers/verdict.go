@@ -55,15 +55,6 @@ type verdictMatcher struct {
 	wanted  []FindingWanted
 }
 
-// String describes the matcher in the messages of Or and And.
-func (m verdictMatcher) String() string {
-	var wanted []string
-	for _, w := range m.wanted {
-		wanted = append(wanted, w.String())
-	}
-	return m.name + "(" + strings.Join(wanted, ", ") + ")"
-}
-
 // Match implements types.GomegaMatcher.
 func (m verdictMatcher) Match(actual any) (bool, error) {
 	v, ok := actual.(drill.Verdict)
