@@ -1,6 +1,7 @@
 package repo_test
 
 import (
+	"cmp"
 	"go/ast"
 	"go/parser"
 	"go/token"
@@ -72,28 +73,33 @@ func apiName(object types.Object) string {
 	return object.Pkg().Path() + " " + name
 }
 
-// addedToStandardLibrary returns the release that added each name after fixtureMinor, according to Go's own lists.
+// addedToStandardLibrary returns the release that added each name after fixtureMinor, according to the list that go vet uses. Unlike
+// GOROOT/api, that list is also in a toolchain that the go command has downloaded.
 func addedToStandardLibrary(t *testing.T) map[string]string {
 	t.Helper()
 	root, err := exec.CommandContext(t.Context(), "go", "env", "GOROOT").Output()
 	if err != nil {
 		t.Fatal(err)
 	}
-	entry := regexp.MustCompile(`(?m)^pkg ([\w/]+), ` +
-		`(?:method \(\*?(\w+)\S*\)|type (\w+) interface,|type \w+ (struct),|func|type|const|var) (\w+)(.*)`)
+	text, err := os.ReadFile(filepath.Join(strings.TrimSpace(string(root)), "src/cmd/vendor/golang.org/x/tools/internal/stdlib/manifest.go"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	entry := regexp.MustCompile(`(?m)^\t"([\w/]+)": \{$|^\t\t\{"(?:\(\*?(\w+)\S*\)\.|(\w+\.))?(\w+)", \w+, (\d+),`)
 	added := map[string]string{}
-	for minor := fixtureMinor + 1; ; minor++ {
-		release := "go1." + strconv.Itoa(minor)
-		text, err := os.ReadFile(filepath.Join(strings.TrimSpace(string(root)), "api", release+".txt"))
-		if err != nil && len(added) == 0 {
-			t.Skipf("this Go installation has no API lists: %v", err)
-		} else if err != nil {
-			return added
+	var pkg string
+	for _, match := range entry.FindAllStringSubmatch(string(text), -1) {
+		pkg = cmp.Or(match[1], pkg)
+		receiver, isField, name := match[2], match[3] != "", match[4]
+		if isField {
+			receiver = "struct"
 		}
-		for _, match := range entry.FindAllStringSubmatch(string(text), -1) {
-			if !strings.Contains(match[6], "//deprecated") {
-				added[match[1]+" "+strings.TrimPrefix(match[2]+match[3]+match[4]+"."+match[5], ".")] = release
-			}
+		if minor, _ := strconv.Atoi(match[5]); minor > fixtureMinor { // 0 for the line of a package
+			added[pkg+" "+strings.TrimPrefix(receiver+"."+name, ".")] = "go1." + match[5]
 		}
 	}
+	if added["slices Contains"] == "" || added["testing T.Chdir"] == "" || added["net/http struct.Protocols"] == "" {
+		t.Fatal("the list of the standard library's names has a new format")
+	}
+	return added
 }
