@@ -16,6 +16,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/sys/statusline"
 	"github.com/etcd-drill/etcd-drill/internal/sys/wrap"
+	"github.com/etcd-drill/etcd-drill/internal/workflow/schedule"
 )
 
 // console shows progress on standard error. On a terminal, it redraws a single line. Otherwise, it prints a line for each phase and repeats
@@ -70,13 +71,13 @@ func (c *console) refreshLoop() {
 	}
 }
 
-// begin shows the title of the drill that is about to start.
-func (c *console) begin(pos position, title string) {
+// Begin shows the title of the drill that is about to start.
+func (c *console) Begin(pos schedule.Position, title string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.prefix = ""
-	if pos.total > 1 {
-		c.prefix = fmt.Sprintf("drill %d/%d  ", pos.number, pos.total)
+	if pos.Total > 1 {
+		c.prefix = fmt.Sprintf("drill %d/%d  ", pos.Number, pos.Total)
 	}
 	c.startPhase(title)
 	if !c.terminal {
@@ -84,8 +85,8 @@ func (c *console) begin(pos position, title string) {
 	}
 }
 
-// event shows the activity that follows a drill event.
-func (c *console) event(e drill.Event) {
+// Event shows the activity that follows a drill event.
+func (c *console) Event(e drill.Event) {
 	text := artifacts.Activity(e)
 	if text == "" {
 		return
@@ -113,8 +114,8 @@ func (c *console) progress(text string) {
 	c.startPhase(text)
 }
 
-// setDetails sets a function that supplies live details for the progress line.
-func (c *console) setDetails(details func() string) {
+// SetDetails sets a function that supplies live details for the progress line.
+func (c *console) SetDetails(details func() string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.details = details

@@ -16,6 +16,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/internal/sys/filetree"
+	"github.com/etcd-drill/etcd-drill/internal/workflow/schedule"
 )
 
 // huntFlags holds the flags that say what --duration, a sweep and --scenario do with a failure.
@@ -134,8 +135,8 @@ func (r *replayer) Replay(ctx context.Context, c hunt.Case) (failures []hunt.Fai
 
 // replayOne runs a rehearsal and removes its run directory, so that it does not appear in the history.
 func (r *replayer) replayOne(ctx context.Context, s spec.Spec, goals drill.Goals) ([]hunt.Failure, error) {
-	r.console.begin(position{}, fmt.Sprintf("shrinking, run %d: %s", len(r.runs)+1, s.Title()))
-	opts := r.optionsAt(position{})
+	r.console.Begin(schedule.Position{}, fmt.Sprintf("shrinking, run %d: %s", len(r.runs)+1, s.Title()))
+	opts := r.optionsAt(schedule.Position{})
 	opts.Keep = drill.KeepNone
 	opts.Goals = goals
 	if r.flags.out != "" {

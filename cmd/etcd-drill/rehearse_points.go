@@ -16,6 +16,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/internal/sys/filetree"
+	"github.com/etcd-drill/etcd-drill/internal/workflow/schedule"
 )
 
 // The defaults for a crash point. A single writer makes the same writes in every run, so the member's files are nearly the same too.
@@ -131,7 +132,7 @@ func (e *exploration) rehearsePoints(ctx context.Context, points []explore.Rehea
 	}
 	for i, point := range points { // after an error, this still waits until every point has cleaned up
 		if ctx.Err() == nil {
-			e.console.begin(position{}, fmt.Sprintf("rehearsal %d%s: %s", first+i, total, point.Spec.Title()))
+			e.console.Begin(schedule.Position{}, fmt.Sprintf("rehearsal %d%s: %s", first+i, total, point.Spec.Title()))
 		}
 		o := <-finished[i]
 		if recordErr := e.record(ctx, &o); recordErr != nil && err == nil {
