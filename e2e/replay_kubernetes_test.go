@@ -10,7 +10,7 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
-	"github.com/etcd-drill/etcd-drill/internal/ops/replay"
+	"github.com/etcd-drill/etcd-drill/internal/backups/replay"
 )
 
 var _ = Describe("replay of a Kubernetes cluster", Label("kubernetes", "etcd"), func() {

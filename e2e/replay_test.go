@@ -18,7 +18,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"golang.org/x/sys/unix"
 
-	"github.com/etcd-drill/etcd-drill/internal/ops/replay"
+	"github.com/etcd-drill/etcd-drill/internal/backups/replay"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 

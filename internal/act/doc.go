@@ -5,6 +5,7 @@
 //   - request sends a scenario's single requests, and compares the members afterward.
 //   - backuptool runs the build's snapshot save and snapshot status.
 //   - mistake observes members that were started on the wrong data, and corrupts copies of backups.
+//   - ownrecovery runs the user's backup and restore code.
 //   - interrupt kills a restore or a member at a file operation.
 //   - readiness waits for a leader and the first write.
 //   - application, apiserver and userscript run the user's application, a kube-apiserver, and the user's scripts and game days.

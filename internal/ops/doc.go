@@ -4,7 +4,6 @@
 //   - backupjob is the backup command, and backupdir names, locks and deletes its files.
 //   - diagnose derives the cluster's condition and the advice.
 //   - restore plans, checks and undoes a restore. datadir swaps a member's data, and node finds, stops and starts the member.
-//   - replay applies WALs to a backup.
 //   - readonly serves a restored backup for the open command.
 //   - doctor checks what this machine can run.
 //

@@ -8,7 +8,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/internal/act/ownrecovery"
 	"github.com/etcd-drill/etcd-drill/internal/backups/intake"
-	"github.com/etcd-drill/etcd-drill/internal/ops/replay"
+	"github.com/etcd-drill/etcd-drill/internal/backups/replay"
 	"github.com/etcd-drill/etcd-drill/recovery"
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
