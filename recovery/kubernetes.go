@@ -3,16 +3,16 @@ package recovery
 import (
 	"strings"
 
-	"github.com/etcd-drill/etcd-drill/internal/ledger"
+	"github.com/etcd-drill/etcd-drill/internal/k8s/objectcount"
 )
 
 type (
 	// Kubernetes counts the Kubernetes objects in a backup.
-	Kubernetes = ledger.Kubernetes
+	Kubernetes = objectcount.Kubernetes
 	// KubernetesCluster counts the objects that one API server stores under its --etcd-prefix.
-	KubernetesCluster = ledger.KubernetesCluster
+	KubernetesCluster = objectcount.KubernetesCluster
 	// Resource counts the objects of one kind.
-	Resource = ledger.Resource
+	Resource = objectcount.Resource
 )
 
 // DefaultPrefixes returns the default --etcd-prefix values of the Kubernetes and OpenShift API servers.

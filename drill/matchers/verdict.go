@@ -9,6 +9,7 @@ import (
 	"github.com/onsi/gomega/types"
 
 	"github.com/etcd-drill/etcd-drill/drill"
+	"github.com/etcd-drill/etcd-drill/internal/sys/human"
 )
 
 // BeIntact succeeds for a drill.Verdict whose outcome is Intact. Like BeDamaged, it returns an error for an inconclusive verdict.
@@ -148,7 +149,7 @@ func verdictLines(v drill.Verdict) []string {
 		lines = append(lines, fmt.Sprintf("  and %d more", more))
 	}
 	lines = append(lines,
-		fmt.Sprintf("lost       %s after that revision", count(v.Loss.Writes, "acknowledged write")),
+		fmt.Sprintf("lost       %s after that revision", human.Plural(v.Loss.Writes, "acknowledged write")),
 		fmt.Sprintf("ledger     %d acknowledged, %d unknown, %d refused", v.Tally.Acknowledged, v.Tally.Unknown, v.Tally.Refused),
 		comparedLine(v))
 	for _, c := range v.Claims {
@@ -159,15 +160,7 @@ func verdictLines(v drill.Verdict) []string {
 
 func comparedLine(v drill.Verdict) string {
 	return fmt.Sprintf("compared   %s, %s, %s",
-		count(v.Compared.Revisions, "revision"), count(v.Compared.Keys, "key"), count(v.Compared.Members, "member"))
-}
-
-// count formats a number with a noun in the singular or plural.
-func count[N int | int64](n N, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
+		human.Plural(v.Compared.Revisions, "revision"), human.Plural(v.Compared.Keys, "key"), human.Plural(v.Compared.Members, "member"))
 }
 
 func findingLine(f drill.Finding) string {

@@ -17,6 +17,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/collect/external"
 	"github.com/etcd-drill/etcd-drill/internal/etcd/election"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
+	"github.com/etcd-drill/etcd-drill/internal/sys/human"
 )
 
 // Start starts the original cluster and waits until every member responds.
@@ -26,7 +27,7 @@ func (d *Drill) Start(ctx context.Context) (*harness.Cluster, error) {
 
 // StartSize is like Start, for a cluster of the given size.
 func (d *Drill) StartSize(ctx context.Context, size int) (*harness.Cluster, error) {
-	if err := d.events.Emit(artifacts.EventStarting, "%s", Count(size, "member")); err != nil {
+	if err := d.events.Emit(artifacts.EventStarting, "%s", human.Plural(size, "member")); err != nil {
 		return nil, err
 	}
 	layout, err := harness.NewLayout(d.Places(), size, cmp.Or(d.spec.ClusterToken, d.NewToken()))
@@ -114,7 +115,7 @@ const StopTimeout = 30 * time.Second
 // StopAll stops every survivor with SIGTERM, so that its files contain everything it has applied, and kills the victims that are still
 // running. See drill.Drill.StopAll.
 func (d *Drill) StopAll(ctx context.Context, outage *Outage) (*Down, error) {
-	if err := d.events.Emit(artifacts.EventStopping, "%s", Count(len(outage.Survivors), "survivor")); err != nil {
+	if err := d.events.Emit(artifacts.EventStopping, "%s", human.Plural(len(outage.Survivors), "survivor")); err != nil {
 		return nil, err
 	}
 	down := &Down{Cluster: outage.Cluster, Flushed: slices.Clone(outage.Remains().Flushed)}

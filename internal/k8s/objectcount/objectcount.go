@@ -1,4 +1,5 @@
-package ledger
+// Package objectcount has the types that count the Kubernetes objects in a backup. It imports nothing, so that reports can contain them.
+package objectcount
 
 // Kubernetes counts the Kubernetes objects in a backup. It contains no object names.
 type Kubernetes struct {
