@@ -54,9 +54,10 @@ func TestUnmarkedRemediesAreDetected(t *testing.T) {
 
 // unmarkedRemedies returns the positions of the calls that create an error whose literal text has a remedy.
 func unmarkedRemedies(root ast.Node) (found []token.Pos) {
+	constructors := []string{"fmt.Errorf", "errors.New", "spec.Usagef", "Usagef", "corruptf"}
 	for node := range ast.Preorder(root) {
 		call, ok := node.(*ast.CallExpr)
-		if !ok || !slices.Contains([]string{"fmt.Errorf", "errors.New"}, types.ExprString(call.Fun)) {
+		if !ok || !slices.Contains(constructors, types.ExprString(call.Fun)) {
 			continue
 		}
 		var text string

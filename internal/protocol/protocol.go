@@ -6,11 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"strings"
 	"sync"
 
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
+	"github.com/etcd-drill/etcd-drill/internal/sys/problem"
 )
 
 // Version is increased only by a change that breaks existing clients.
@@ -39,7 +39,7 @@ type Response struct {
 
 // Cluster runs the steps.
 type Cluster interface {
-	// Do runs a step, and returns the members that it selected. An error that wraps spec.ErrUsage has left the cluster unchanged.
+	// Do runs a step, and returns the members that it selected. An error from spec.Usage has left the cluster unchanged.
 	Do(ctx context.Context, step string) (members []string, err error)
 	// Endpoints returns the client URLs of the current members by name.
 	Endpoints() map[string]string
@@ -121,7 +121,7 @@ func respond(ctx context.Context, cluster Cluster, request Request) (Response, e
 	members, err := cluster.Do(ctx, request.Step)
 	switch {
 	case errors.Is(err, spec.ErrUsage):
-		return Response{Error: strings.TrimPrefix(err.Error(), spec.ErrUsage.Error()+": ")}, nil
+		return Response{Error: problem.Reason(err, spec.ErrUsage)}, nil
 	case err != nil:
 		return Response{}, err
 	}

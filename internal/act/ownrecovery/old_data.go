@@ -22,7 +22,7 @@ const lostAndFound = "lost+found"
 func (r RestoreRequest) FillFrom(ctx context.Context, disk harness.Disk) error {
 	lister, ok := disk.(capability.Lister)
 	if !ok {
-		return fmt.Errorf("%w: the runtime cannot list a member's files", harness.ErrUnsupported)
+		return harness.Unsupported("the runtime cannot list a member's files")
 	}
 	names, err := lister.List(ctx)
 	if err != nil {

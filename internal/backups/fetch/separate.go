@@ -9,6 +9,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"github.com/etcd-drill/etcd-drill/harness/identity"
+	"github.com/etcd-drill/etcd-drill/internal/sys/problem"
 )
 
 // ErrOtherCluster indicates that the endpoints belong to several clusters.
@@ -39,7 +40,7 @@ func (e *SeparateError) Names() string {
 // CheckOne returns an error that wraps a *SeparateError if the responding members belong to several clusters.
 func CheckOne(members []MemberStatus) error {
 	if found := groupByCluster(members); len(found) > 1 {
-		return fmt.Errorf("read running cluster: %w", &SeparateError{Clusters: found})
+		return problem.Classify(ErrSurvey, &SeparateError{Clusters: found})
 	}
 	return nil
 }

@@ -26,8 +26,8 @@ func refuseExposure(s spec.Spec, runtime string, site harness.Site) error {
 	if !isOnNetwork || s.StartOptions().TLS || spec.IsGenerated(s.UserBackup) {
 		return nil
 	}
-	return problem.Next(fmt.Errorf("%w: the members run on a different machine, so without TLS, anyone on its network could read the backup",
-		spec.ErrUsage), "Remove --tls=false, or use --runtime process")
+	return problem.Next(spec.Usagef("the members run on a different machine, so without TLS, anyone on its network could read the backup"),
+		"Remove --tls=false, or use --runtime process")
 }
 
 // tlsError matches what etcd and etcdctl print if a script does not use the run's certificates. It does not match a connection that was

@@ -33,8 +33,8 @@ func (d *Drill) RefuseForeignBackup(source recovery.Source) error {
 			return nil
 		}
 	}
-	return problem.Next(fmt.Errorf("%w: %s is not from this drill, and other users of this machine could read it from members without TLS",
-		spec.ErrUsage, source.Path), "Set Spec.TLS")
+	return problem.Next(spec.Usagef("%s is not from this drill, and other users of this machine could read it from members without TLS",
+		source.Path), "Set Spec.TLS")
 }
 
 // RestoreOptions returns the options of every plan that restores a backup.

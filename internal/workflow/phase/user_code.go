@@ -2,7 +2,6 @@ package phase
 
 import (
 	"cmp"
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -65,7 +64,7 @@ func (d *Drill) ExternalAccess() (access harness.Access, err error) {
 // CheckOwnCodeRuntime returns an error wrapping ErrUsage if the runtime cannot use the user's backup and restore code.
 func CheckOwnCodeRuntime(runtime harness.Runtime) error {
 	if err := ownrecovery.CheckRuntime(runtime.Name()); err != nil {
-		return fmt.Errorf("%w: %w", spec.ErrUsage, err)
+		return spec.Usage(err)
 	}
 	return nil
 }

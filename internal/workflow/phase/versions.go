@@ -61,7 +61,7 @@ func (d *Drill) etcdForPlan(plan recovery.Plan) string {
 // CheckVersions returns an error wrapping ErrUsage if etcd would not start on the restored data.
 func (d *Drill) CheckVersions() error {
 	if err := spec.CheckRestoreVersion(d.spec, d.originalEtcd.Version, d.restoreEtcd.Version); err != nil {
-		return fmt.Errorf("%w: %w", spec.ErrUsage, err)
+		return spec.Usage(err)
 	}
 	return nil
 }
@@ -69,7 +69,7 @@ func (d *Drill) CheckVersions() error {
 // checkSpecBump returns an error wrapping ErrUsage if the spec has a revision bump that the restore's etcd version cannot apply.
 func (d *Drill) checkSpecBump() error {
 	if err := spec.CheckBump(d.spec, d.restoreEtcd.Version); err != nil {
-		return fmt.Errorf("%w: %w", spec.ErrUsage, err)
+		return spec.Usage(err)
 	}
 	return nil
 }

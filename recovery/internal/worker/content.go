@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"slices"
 
 	bolt "go.etcd.io/bbolt"
@@ -15,7 +14,6 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
-	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
 // stateOf reads the cluster state from a database: versions, authentication status, members and alarms. It does not read users or roles.
@@ -115,5 +113,5 @@ func forEachIn(tx *bolt.Tx, name []byte, visit func(key, value []byte) error) er
 }
 
 func bucketError(bucket []byte, err error) error {
-	return fmt.Errorf("%w: bucket %q: %w", recovery.ErrBadStructure, bucket, err)
+	return corruptf("bucket %q: %w", bucket, err)
 }

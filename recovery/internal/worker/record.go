@@ -34,7 +34,7 @@ type rawKV struct {
 func forEachRecord(tx *bolt.Tx, visit func(rawRecord) error) error {
 	bucket := tx.Bucket(schema.Key.Name())
 	if bucket == nil {
-		return fmt.Errorf("%w: etcd's %q bucket is missing", recovery.ErrBadStructure, schema.Key.Name())
+		return corruptf("etcd's %q bucket is missing", schema.Key.Name())
 	}
 	return bucket.ForEach(func(key, value []byte) error {
 		record, err := decodeRecord(key, value)
