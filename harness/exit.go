@@ -55,7 +55,7 @@ func (m *Member) Ended(ctx context.Context) (Ending, bool) {
 	if strings.Contains(ending.Log, RemovedNotice) {
 		return Ending{}, false // a member is expected to exit after it has been removed from the cluster
 	}
-	ending.Outside = exitcause.Cause(exit.Code, ending.Log)
+	ending.Outside = exitcause.Cause(exit.Code, ending.Log).Text
 	if exit.OOM {
 		ending.Outside = "it was killed by the kernel's OOM killer"
 	}

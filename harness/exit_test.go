@@ -69,7 +69,7 @@ func TestExitAfterAnExternalSignal(t *testing.T) {
 		if ending, ended := m.Ended(t.Context()); !ended || (ending.Outside != "") != c.external {
 			t.Errorf("%s: got %+v, %t, want an external cause: %t", name, ending, ended, c.external)
 		}
-		if _, err := m.AwaitLed(t.Context(), time.Minute); (exitcause.CauseOf(err) != "") != c.external {
+		if _, err := m.AwaitLed(t.Context(), time.Minute); exitcause.CauseOf(err).Found() != c.external {
 			t.Errorf("%s: got %v, want an external cause: %t", name, err, c.external)
 		}
 	}

@@ -145,12 +145,12 @@ func (r Runner) run(ctx context.Context, command string, tool harness.Tool, time
 	}
 	reason := failureLine(output.String())
 	cause := exitcause.Cause(exit.Code, reason)
-	if cause != "" && tool.Connect && collect.HasExited(ctx, r.Member) {
-		cause = "" // a tool in the member's container is killed when the member exits
+	if cause.Found() && tool.Connect && collect.HasExited(ctx, r.Member) {
+		cause = exitcause.External{} // a tool in the member's container is killed when the member exits
 	}
-	if cause = cmp.Or(cause, exitcause.Limit(output.String())); cause != "" {
+	if cause = cmp.Or(cause, exitcause.Limit(output.String())); cause.Found() {
 		err = fmt.Errorf("`%s` could not run because the test machine failed (%s): %w", command, cause, err)
-		return "", exitcause.WithRemedy(err, cause)
+		return "", cause.WithRemedy(err)
 	}
 	return "", &Error{Command: command, Problem: strings.TrimSuffix(exit.Error()+": "+reason, ": "), Transient: true}
 }

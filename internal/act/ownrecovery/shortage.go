@@ -10,17 +10,19 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
-// Shortage describes the resource of this machine for lack of which the user's code may have failed, or returns "". dir is the directory
+// Shortage describes the resource of this machine for lack of which the user's code may have failed, if any. dir is the directory
 // that the code writes to, and output is its output or error.
-func Shortage(dir, output string) string {
+func Shortage(dir, output string) exitcause.External {
 	_, free := diskspace.Free(dir)
 	return describeShortage(dir, free, output)
 }
 
 // describeShortage implements Shortage. Code need not say why it has failed, and may have freed some space by removing its partial files.
-func describeShortage(dir string, free uint64, output string) string {
+func describeShortage(dir string, free uint64, output string) exitcause.External {
 	if free < diskspace.Reserve {
-		return fmt.Sprintf("%s: %s has only %s of free space", exitcause.DiskFull, shell.Path(dir), humanize.IBytes(free))
+		cause := exitcause.DiskFull()
+		cause.Text += fmt.Sprintf(": %s has only %s of free space", shell.Path(dir), humanize.IBytes(free))
+		return cause
 	}
 	return exitcause.LimitOrFullDisk(output)
 }

@@ -16,7 +16,8 @@ func TestAFullDiskIsAShortage(t *testing.T) {
 		{free: 1 << 30, output: "no such bucket"},
 		{free: 1 << 30, output: "mvcc: database space exceeded"},
 	} {
-		if got := describeShortage("work", c.free, c.output); strings.Contains(got, "the disk is full") != c.isFull || !c.isFull && got != "" {
+		got := describeShortage("work", c.free, c.output).Text
+		if strings.Contains(got, "the disk is full") != c.isFull || !c.isFull && got != "" {
 			t.Errorf("%d bytes free and %q: got %q", c.free, c.output, got)
 		}
 	}

@@ -72,7 +72,7 @@ func (a *App) Call(ctx context.Context, argument string, background bool) (AppRe
 	if status.Signaled() {
 		causes += "\nsignal: " + status.Signal().String()
 	}
-	return AppResult{Status: status, Output: lastLines(text), Limit: exitcause.Limit(causes)}, err
+	return AppResult{Status: status, Output: lastLines(text), Limit: exitcause.Limit(causes).Text}, err
 }
 
 // run starts a supervisor for the script, and waits for the script to exit.

@@ -74,7 +74,7 @@ func (c Check) Run(ctx context.Context) (CheckResult, error) {
 	return CheckResult{
 		State:  cmd.ProcessState,
 		Output: lastLines(text),
-		Limit:  exitcause.Limit(diagnostics(text) + "\n" + cmd.ProcessState.String()),
+		Limit:  exitcause.Limit(diagnostics(text) + "\n" + cmd.ProcessState.String()).Text,
 	}, nil
 }
 

@@ -42,9 +42,9 @@ const terminatedCode = 128 + 15
 // (pkg/osutil/interrupt_unix.go, HandleInterrupts).
 const SignalNotice = "received signal; shutting down"
 
-// Cause returns the reason if the machine terminated a process, and "" if the process failed on its own, for example with a panic. It
+// Cause returns the reason if the machine terminated a process, and none if the process failed on its own, for example with a panic. It
 // takes the process's exit code and the last lines of its output.
-func Cause(code int, output string) string {
+func Cause(code int, output string) External {
 	output = strings.ToLower(output)
 	for _, s := range shortages() {
 		if s.matches(output) {
@@ -53,15 +53,15 @@ func Cause(code int, output string) string {
 		}
 	}
 	if code == killedCode {
-		return "the process was killed externally, probably because there was not enough memory"
+		return External{Text: "the process was killed externally, probably because there was not enough memory"}
 	}
 	if code == terminatedCode || (code == 0 && strings.Contains(output, SignalNotice)) {
-		return "the process was shut down by a signal from another process"
+		return External{Text: "the process was shut down by a signal from another process"}
 	}
 	if line := output[strings.LastIndex(output, "\n")+1:]; strings.HasPrefix(line, `{"`) && !json.Valid([]byte(line)) {
-		return "the log ends in the middle of a line, which suggests a full disk"
+		return External{Text: "the log ends in the middle of a line, which suggests a full disk"}
 	}
-	return ""
+	return External{}
 }
 
 // Silent reports whether output contains neither a panic nor a fatal error. etcd normally logs one of them before it exits on its own.
@@ -70,19 +70,19 @@ func Silent(output string) bool {
 	return !strings.Contains(output, "panic") && !strings.Contains(output, "fatal")
 }
 
-// CauseOf returns the first Cause among the ExitErrors in err's tree. It returns "" if there is none, or if any process logged a failure
+// CauseOf returns the first Cause among the ExitErrors in err's tree. It finds none if there is none, or if any process logged a failure
 // of its own.
-func CauseOf(err error) string {
-	first := ""
+func CauseOf(err error) (first External) {
 	for _, e := range exitErrors(err) {
 		cause := Cause(e.Code, e.Output)
-		if cause == "" && Silent(e.Output) {
+		if !cause.Found() && Silent(e.Output) {
 			continue // if the machine terminated another process, it probably terminated this one too, before it could log a reason
 		}
-		if cause == "" {
-			return ""
+		if !cause.Found() {
+			return External{}
 		}
-		first = cmp.Or(first, e.Process+": "+cause)
+		cause.Text = e.Process + ": " + cause.Text
+		first = cmp.Or(first, cause)
 	}
 	return first
 }

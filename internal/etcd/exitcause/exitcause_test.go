@@ -29,7 +29,7 @@ func TestCause(t *testing.T) {
 		"segfault":      {139, "", ""},
 		"no output":     {1, "", ""},
 	} {
-		if got := Cause(c.code, c.last); c.want == "" && got != "" || !strings.Contains(got, c.want) {
+		if got := Cause(c.code, c.last).Text; c.want == "" && got != "" || !strings.Contains(got, c.want) {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}
@@ -50,7 +50,7 @@ func TestCauseOf(t *testing.T) {
 		"one is silent":  {errors.Join(&ExitError{"m1", 1, "warn: slow"}, full), "m2: the disk is full"},
 		"one is corrupt": {errors.Join(&ExitError{"m1", 1, "fatal: database corrupt"}, full), ""},
 	} {
-		if got := CauseOf(c.err); c.want == "" && got != "" || !strings.HasPrefix(got, c.want) {
+		if got := CauseOf(c.err).Text; c.want == "" && got != "" || !strings.HasPrefix(got, c.want) {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}
@@ -64,6 +64,19 @@ func TestOverloaded(t *testing.T) {
 	} {
 		if got := describeOverload(loadavg, 2); got != want {
 			t.Errorf("%q: got %q, want %q", loadavg, got, want)
+		}
+	}
+}
+
+func TestACauseHasTheRemedyOfItsShortage(t *testing.T) {
+	const output = "write wal: no space left on device"
+	for name, cause := range map[string]External{
+		"Cause":           Cause(1, output),
+		"CauseOf":         CauseOf(&ExitError{Process: "m1", Code: 1, Output: output}),
+		"LimitOrFullDisk": LimitOrFullDisk(output),
+	} {
+		if cause.Remedy != freeDisk {
+			t.Errorf("%s: got the remedy %q, want %q", name, cause.Remedy, freeDisk)
 		}
 	}
 }

@@ -37,7 +37,7 @@ type shortage struct {
 // shortages returns the known shortages. etcd's own quota ("mvcc: database space exceeded") is not one of them.
 func shortages() []shortage {
 	return []shortage{
-		{messages: []string{"no space left on device"}, cause: DiskFull, remedy: freeDisk, isDiskSpace: true},
+		{messages: []string{"no space left on device"}, cause: diskFull, remedy: freeDisk, isDiskSpace: true},
 		{messages: []string{"disk quota exceeded"}, cause: "this user's disk quota was exceeded", remedy: freeDisk, isDiskSpace: true},
 		{
 			messages:      []string{"too many open files", "file descriptor limit of etcd process is too low"},
@@ -68,23 +68,29 @@ func shortages() []shortage {
 	}
 }
 
-// DiskFull is the cause for a disk without free space.
-const DiskFull = "the disk is full"
-
-const freeDisk = "Free up disk space, and try again"
-
-// Remedy returns the next step for a cause that this package has described, or "" if there is no specific one.
-func Remedy(cause string) string {
-	for _, s := range shortages() {
-		if strings.Contains(cause, s.cause) {
-			return s.remedy
-		}
-	}
-	return ""
+// External is a cause of a failure that lies outside the process, such as a full disk. It is zero if there is none.
+type External struct {
+	Text string
+	// Remedy is empty if Text says what to raise, or if no specific remedy is known.
+	Remedy string
 }
 
-// WithRemedy adds the cause's Remedy to an error.
-func WithRemedy(err error, cause string) error { return problem.Next(err, "%s", Remedy(cause)) }
+// Found reports whether there is a cause.
+func (c External) Found() bool { return c.Text != "" }
+
+// String returns Text.
+func (c External) String() string { return c.Text }
+
+// WithRemedy adds the cause's remedy, if any, to an error.
+func (c External) WithRemedy(err error) error { return problem.Next(err, "%s", c.Remedy) }
+
+// DiskFull returns the cause for a disk without free space.
+func DiskFull() External { return External{Text: diskFull, Remedy: freeDisk} }
+
+const (
+	diskFull = "the disk is full"
+	freeDisk = "Free up disk space, and try again"
+)
 
 const tooFewProcesses = "the process limit is too low (raise ulimit -u, or the cgroup's pids.max)"
 
@@ -94,7 +100,8 @@ func (s shortage) matches(output string) bool {
 }
 
 // describe returns the cause together with the limits that are in effect, and whether there are any.
-func (s shortage) describe() (cause string, limited bool) {
+func (s shortage) describe() (cause External, limited bool) {
+	cause = External{Text: s.cause, Remedy: s.remedy}
 	var limits []string
 	for _, r := range s.rlimits {
 		var limit syscall.Rlimit
@@ -103,14 +110,15 @@ func (s shortage) describe() (cause string, limited bool) {
 		}
 	}
 	if len(limits) == 0 {
-		return s.cause, s.alwaysLimited
+		return cause, s.alwaysLimited
 	}
-	return fmt.Sprintf("%s (raise %s)", s.cause, strings.Join(limits, ", or ")), true
+	cause.Text += " (raise " + strings.Join(limits, ", or ") + ")"
+	return cause, true
 }
 
-// Limit describes the resource limit (ulimit) that a process ran into, given its output or an error message. It returns "" if the
+// Limit describes the resource limit (ulimit) that a process ran into, given its output or an error message. It finds none if the
 // output shows no shortage, or if no limit of this process explains the shortage.
-func Limit(output string) string {
+func Limit(output string) External {
 	output = strings.ToLower(output)
 	for _, s := range shortages() {
 		if !s.matches(output) {
@@ -122,36 +130,36 @@ func Limit(output string) string {
 	}
 	// EAGAIN has many causes, but from fork it means that the process limit was reached.
 	if strings.Contains(output, "fork/exec ") && strings.Contains(output, syscall.EAGAIN.Error()) {
-		return tooFewProcesses
+		return External{Text: tooFewProcesses}
 	}
-	return ""
+	return External{}
 }
 
 // LimitOrFullDisk is like Limit, but also recognizes a full disk or quota. Use it for a process whose disk no fault can have filled.
-func LimitOrFullDisk(output string) string {
+func LimitOrFullDisk(output string) External {
 	lower := strings.ToLower(output)
 	for _, s := range shortages() {
 		if s.isDiskSpace && s.matches(lower) {
-			return s.cause
+			return External{Text: s.cause, Remedy: s.remedy}
 		}
 	}
 	return Limit(output)
 }
 
-// LimitInLog calls Limit for each line of a log file and returns the first result. It returns "" if no line shows a resource limit, or
+// LimitInLog calls Limit for each line of a log file and returns the first result. It finds none if no line shows a resource limit, or
 // if the file cannot be read.
-func LimitInLog(path string) string {
+func LimitInLog(path string) External {
 	file, err := os.Open(path)
 	if err != nil {
-		return ""
+		return External{}
 	}
 	defer file.Close() //nolint:errcheck // read-only
 	for lines := bufio.NewScanner(file); lines.Scan(); {
-		if limit := Limit(lines.Text()); limit != "" {
+		if limit := Limit(lines.Text()); limit.Found() {
 			return limit
 		}
 	}
-	return ""
+	return External{}
 }
 
 // ExplainLimit prefixes an error with the resource limit that caused it, and adds the remedy for a full disk. It returns other
@@ -161,10 +169,10 @@ func ExplainLimit(err error) error {
 		return nil
 	}
 	if (errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)) && problem.Of(err).Next == "" {
-		return WithRemedy(err, DiskFull)
+		return DiskFull().WithRemedy(err)
 	}
 	limit := Limit(err.Error())
-	if limit == "" || strings.Contains(err.Error(), limit) {
+	if !limit.Found() || strings.Contains(err.Error(), limit.Text) {
 		return err
 	}
 	return fmt.Errorf("%s: %w", limit, err)
