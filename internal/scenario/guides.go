@@ -53,27 +53,39 @@ func OldestUpgradable(version, target string) string {
 	return ""
 }
 
+// Precondition is a requirement of etcd's upgrade guides that a cluster does not meet.
+type Precondition struct{ Problem, Remedy string }
+
+// String returns the problem and the remedy as two sentences.
+func (p Precondition) String() string { return p.Problem + ". " + p.Remedy }
+
 // UnmetPreconditions describes why etcd does not support an upgrade to the target version while a member runs the given one. A version
 // without a patch number stands for the latest release.
-func UnmetPreconditions(version, target string, hasAuth bool) (reasons []string) {
+func UnmetPreconditions(version, target string, hasAuth bool) (unmet []Precondition) {
 	if Minor(target) <= Minor(version) {
 		return nil
 	}
 	if from, to := Minor(version), Minor(target); from > 0 && skipsMinor(from, to) {
-		return []string{fmt.Sprintf("etcd does not support an upgrade from 3.%d to 3.%d, because it skips a minor version. "+
-			"Upgrade every member to 3.%d first", from, to, from+1)}
+		return []Precondition{{
+			Problem: fmt.Sprintf("etcd does not support an upgrade from 3.%d to 3.%d, because it skips a minor version", from, to),
+			Remedy:  fmt.Sprintf("Upgrade every member to 3.%d first", from+1),
+		}}
 	}
 	g := guideFor(Minor(version), Minor(target))
 	var patch int
 	if _, err := fmt.Sscanf(version, "3.%d.%d", new(int), &patch); err == nil && patch < g.minPatch {
-		reasons = append(reasons, fmt.Sprintf("etcd does not support an upgrade from %s to 3.%d. Update every member to %s or later "+
-			"first. See %s", version, g.to, OldestUpgradable(version, target), guidesURL+g.page))
+		unmet = append(unmet, Precondition{
+			Problem: fmt.Sprintf("etcd does not support an upgrade from %s to 3.%d", version, g.to),
+			Remedy:  fmt.Sprintf("Update every member to %s or later first. See %s", OldestUpgradable(version, target), guidesURL+g.page),
+		})
 	}
 	if hasAuth && g.excludesAuth {
-		reasons = append(reasons, fmt.Sprintf("etcd does not support a rolling upgrade from 3.%d to 3.%d while authentication is enabled. "+
-			"See %s", g.from, g.to, guidesURL+g.page))
+		unmet = append(unmet, Precondition{
+			Problem: fmt.Sprintf("etcd does not support a rolling upgrade from 3.%d to 3.%d while authentication is enabled", g.from, g.to),
+			Remedy:  "See " + guidesURL + g.page,
+		})
 	}
-	return reasons
+	return unmet
 }
 
 // CheckLowering returns an error if steps cannot downgrade a cluster with the given minor version to the previous one.

@@ -22,7 +22,9 @@ func (s *State) RolloutWarnings(step Step, elementary []Step, hasAuth bool) (war
 		case isChanged && step.Verb == Upgrade && s.rollout.builds != nil:
 			target := s.rollout.builds[m.nextBuild(Upgrade)].Version
 			for _, name := range s.Members() {
-				warnings = append(warnings, UnmetPreconditions(s.VersionOf(name), target, hasAuth)...)
+				for _, unmet := range UnmetPreconditions(s.VersionOf(name), target, hasAuth) {
+					warnings = append(warnings, unmet.String())
+				}
 			}
 		case !isChanged && s.isListed(m.name, step.Target) && s.lacksBuild(m, step.Verb) == nil:
 			unfit := s.unfitToRestart(m)
