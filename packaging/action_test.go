@@ -14,6 +14,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/needs"
 )
 
 // releaseServer serves the releases of the repository o/r. Each one has an archive whose binary contains the word "released".
@@ -49,9 +51,7 @@ func releaseServer(t *testing.T) *httptest.Server {
 }
 
 func TestActionDownloadsItsRelease(t *testing.T) {
-	if _, err := exec.LookPath("curl"); err != nil {
-		t.Skip("requires curl")
-	}
+	needs.Tool(t, "curl")
 	server := releaseServer(t)
 	for name, c := range map[string]struct {
 		env     string

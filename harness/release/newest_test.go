@@ -9,12 +9,8 @@ import (
 	"golang.org/x/mod/semver"
 )
 
-// TestEveryReleaseIsKnown compares the tested releases with those on the Go module proxy. It runs only on request, because a new etcd
-// release should not fail unrelated changes.
+// TestEveryReleaseIsKnown compares the tested releases with those on the Go module proxy.
 func TestEveryReleaseIsKnown(t *testing.T) {
-	if os.Getenv("ETCD_DRILL_RELEASES") == "" {
-		t.Skip("run \"make releases\" to check for new etcd releases")
-	}
 	listed, err := exec.CommandContext(t.Context(), "go", "list", "-m", "-versions", "go.etcd.io/etcd/server/v3").Output()
 	if err != nil {
 		t.Fatalf("list releases of etcd: %v", err)

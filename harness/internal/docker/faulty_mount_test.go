@@ -10,6 +10,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/harness/linked"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+	"github.com/etcd-drill/etcd-drill/internal/sys/needs"
 	"github.com/etcd-drill/etcd-drill/internal/testcluster/runrecord"
 )
 
@@ -17,7 +18,7 @@ import (
 func TestOrdinaryDirectoryIsNotTakenForAFaultyDisk(t *testing.T) {
 	s, _ := openSite(t, Config{Program: linked.Etcd().Program, Sharing: SharingBind})
 	if err := s.runtime.checkFaultyDisks(); err != nil {
-		t.Skip(err)
+		needs.Missing(t, "faulty disks: "+err.Error())
 	}
 	check(t, s.mountFaultyDisks(t.Context()))
 	check(t, os.Remove(filepath.Join(s.bindRoot.Dir(), "_probe")))
@@ -34,7 +35,7 @@ func TestDiskProbeIsRecordedInTheStateDirectory(t *testing.T) {
 	NeedEngine(t, err)
 	t.Cleanup(func() { check(t, runtime.Close()) })
 	if err := runtime.checkFaultyDisks(); err != nil {
-		t.Skip(err)
+		needs.Missing(t, "faulty disks: "+err.Error())
 	}
 	probing, finished := context.WithCancel(t.Context())
 	var probeErr error

@@ -14,6 +14,7 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/etcd-drill/etcd-drill/harness/release"
+	"github.com/etcd-drill/etcd-drill/internal/sys/needs"
 )
 
 const (
@@ -276,7 +277,7 @@ func TestDirectoryBecomesWorkingImage(t *testing.T) {
 	NeedEngine(t, err)
 	t.Cleanup(func() { check(t, r.Close()) })
 	if !r.hasLinked(release.Default) {
-		t.Skip("the engine cannot run this machine's binaries")
+		needs.Missing(t, "an engine that can run this machine's binaries")
 	}
 	dir := filepath.Join(t.TempDir(), "etcd")
 	check(t, r.cfg.Linked.Install(dir))

@@ -11,6 +11,8 @@ import (
 
 	"github.com/mdlayher/netlink"
 	"golang.org/x/sys/unix"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/needs"
 )
 
 // connectedPair returns both ends of a new connection, and the inode of the sender's socket.
@@ -52,7 +54,7 @@ func TestSocketIsLookedUpWithoutTheTable(t *testing.T) {
 	remote := sender.RemoteAddr().(*net.TCPAddr)
 	got, err := lookUpSocket(local, remote)
 	if err != nil && !canListSockets() {
-		t.Skip("this kernel has no sock_diag for TCP:", err)
+		needs.Missing(t, "a kernel with sock_diag for TCP: "+err.Error())
 	}
 	if err != nil || got != want {
 		t.Fatalf("got inode %d and error %v, want inode %d", got, err, want)

@@ -107,7 +107,7 @@ func testUnresponsive(suspend, resume harness.Signal, unsupported func(harness.A
 			if err := m.Signal(f.ctx, suspend); !errors.Is(err, harness.ErrUnsupported) {
 				t.Errorf("unsupported signal: got %v, want ErrUnsupported", err)
 			}
-			t.Skip(reason)
+			return
 		}
 		m.put("silent", "no")
 		connected := m.client()

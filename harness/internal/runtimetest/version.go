@@ -7,8 +7,9 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 )
 
-// testVersions checks that nodes on one site run the requested versions: the default version, given explicitly, and another one.
-func testVersions(t *testing.T, rt harness.Runtime, other string) {
+// RunVersion checks that nodes on one site run the requested versions: the default version, given explicitly, and another one. Preparing
+// the other version can take minutes.
+func RunVersion(t *testing.T, rt harness.Runtime, other string) {
 	f := newFixture(t, rt)
 	defaultBuild, err := rt.Prepare(f.ctx, "")
 	must(t, err)

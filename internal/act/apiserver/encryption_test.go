@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/sys/needs"
 )
 
 const (
@@ -133,7 +134,7 @@ func TestMalformedEncryptionConfigurationLeaksNoKey(t *testing.T) {
 func TestRealServerExplainsMalformedEncryptionConfiguration(t *testing.T) {
 	program := os.Getenv("ETCD_DRILL_KUBE_APISERVER")
 	if !filepath.IsAbs(program) {
-		t.Skip("ETCD_DRILL_KUBE_APISERVER is not the absolute path of a kube-apiserver")
+		needs.Missing(t, "the absolute path of a kube-apiserver in ETCD_DRILL_KUBE_APISERVER")
 	}
 	for name, c := range malformedConfigs() {
 		t.Run(name, func(t *testing.T) {

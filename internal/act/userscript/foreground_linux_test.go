@@ -16,6 +16,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 	"github.com/etcd-drill/etcd-drill/internal/sys/loopback"
+	"github.com/etcd-drill/etcd-drill/internal/sys/needs"
 	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
@@ -29,9 +30,7 @@ var errRunbookExited = errors.New("the runbook exited")
 // The command "etcd server" stands in for a member, and "etcd relay" for one that logs the lines in a named pipe.
 func startRunbook(t *testing.T, dir, interpreter, text string) (_ context.Context, mark string) {
 	t.Helper()
-	if _, err := exec.LookPath(interpreter); err != nil {
-		t.Skip(err)
-	}
+	needs.Tool(t, interpreter)
 	err := errors.Join(
 		os.Symlink("/bin/sh", filepath.Join(dir, "etcd")),
 		os.WriteFile(filepath.Join(dir, "server"), []byte("echo ready; sleep 1000 >&- 2>&-; exit"), 0o600),

@@ -24,7 +24,7 @@ const PageBytes = 4096
 const sizeRecord = "ETCDDRILL.size"
 
 // Fixture extracts testdata/NAME.tar.zst into a new temporary directory, and returns that directory. If update is set, it first replaces
-// the archive with the files that record writes into an empty directory. Like Start, it skips the test with -short.
+// the archive with the files that record writes into an empty directory.
 //
 // Never start etcd on the stored files of a cluster with several members, because it would connect to the recorded peer addresses.
 func Fixture(t testing.TB, name string, update bool, record func(dir string)) string {
@@ -140,7 +140,13 @@ func RunsLive() bool { return TestsAll() || os.Getenv("E2E_SEEDS") != "" }
 // Seeds returns the range that E2E_SEEDS selects, as one number or as FIRST-LAST. The default is 1-20.
 func Seeds(t testing.TB) (first, last uint64) {
 	t.Helper()
-	from, to, _ := strings.Cut(cmp.Or(os.Getenv("E2E_SEEDS"), "1-20"), "-")
+	return SeedsOr(t, "1-20")
+}
+
+// SeedsOr is like Seeds, with a different default.
+func SeedsOr(t testing.TB, fixed string) (first, last uint64) {
+	t.Helper()
+	from, to, _ := strings.Cut(cmp.Or(os.Getenv("E2E_SEEDS"), fixed), "-")
 	first, firstErr := strconv.ParseUint(from, 10, 32)
 	last, lastErr := strconv.ParseUint(cmp.Or(to, from), 10, 32)
 	if firstErr != nil || lastErr != nil || first > last {

@@ -136,8 +136,7 @@ type auditCase struct {
 
 const suspected = "only suspected"
 
-func TestAudit(t *testing.T) {
-	etcdtest.SkipIfShort(t)
+func auditCases() map[string]auditCase {
 	withAuth := func(m member) {
 		m.put("last")
 		_, err := m.client.UserAddWithOptions(m.t.Context(), "root", "", &clientv3.UserAddOptions{NoPassword: true})
@@ -154,7 +153,7 @@ func TestAudit(t *testing.T) {
 		}
 		m.compact()
 	}
-	for name, c := range map[string]auditCase{
+	return map[string]auditCase{
 		"a misplaced leaf":           {func(member) {}, misplaceLeaf, "does not fit", "does not fit"},
 		"a subtree, never compacted": {func(member) {}, hollowOutWithoutWitness, "revision 2 is missing", "revision 2 is missing"},
 		"a subtree with an update":   {func(m member) { m.compact(); m.update("k1") }, hollowOutWithoutWitness, "existing key", "existing key"},
@@ -166,18 +165,26 @@ func TestAudit(t *testing.T) {
 		"a lost deletion":            {func(m member) { m.do(clientv3.OpDelete("k1")) }, loseLastRecord, "missing or changed", ""},
 		"a lost put before auth":     {withAuth, loseLastRecord, "missing or changed", ""},
 		"deleted keys in free pages": {func(m member) { m.do(clientv3.OpDelete("k", clientv3.WithPrefix())); m.compact() }, nil, "", ""},
-	} {
-		t.Run("stored/"+name, func(t *testing.T) {
+	}
+}
+
+func TestAudit(t *testing.T) {
+	for name, c := range auditCases() {
+		t.Run(name, func(t *testing.T) {
 			fixture := strings.NewReplacer(",", "", " ", "-").Replace(name)
 			c.run(t, etcdtest.Fixture(t, fixture, *updateFixtures, func(dir string) { recordMember(t, dir, c.workload) }))
 		})
-		if etcdtest.RunsLive() {
-			t.Run("live/"+name, func(t *testing.T) {
-				dir := t.TempDir()
-				recordMember(t, dir, c.workload)
-				c.run(t, dir)
-			})
-		}
+	}
+}
+
+// A live etcd's pages differ from run to run.
+func TestAuditOfLiveFiles(t *testing.T) {
+	for name, c := range auditCases() {
+		t.Run(name, func(t *testing.T) {
+			dir := t.TempDir()
+			recordMember(t, dir, c.workload)
+			c.run(t, dir)
+		})
 	}
 }
 

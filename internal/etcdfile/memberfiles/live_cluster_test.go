@@ -20,6 +20,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/release"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 	"github.com/etcd-drill/etcd-drill/internal/sys/loopback"
+	"github.com/etcd-drill/etcd-drill/internal/sys/needs"
 	"github.com/etcd-drill/etcd-drill/internal/sys/userdir"
 )
 
@@ -43,7 +44,7 @@ type liveMember struct {
 func (c *liveCluster) binary(name string) string {
 	if c.version == "3.4" {
 		if os.Getenv(envOldEtcd) == "" {
-			c.t.Skip("needs etcd 3.4 in " + envOldEtcd)
+			needs.Missing(c.t, "etcd 3.4 in "+envOldEtcd)
 		}
 		return filepath.Join(filepath.Dir(os.Getenv(envOldEtcd)), name)
 	}

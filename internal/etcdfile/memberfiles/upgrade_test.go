@@ -21,6 +21,7 @@ import (
 type brokenCluster struct {
 	kind         ObstacleKind
 	isInSnapshot bool
+	needs34      bool
 	create       func(*testing.T) *liveCluster
 	cure         func(*liveCluster)
 }
@@ -32,11 +33,11 @@ func brokenClusters() map[string]brokenCluster {
 		"v2-requests":     {kind: V2Requests, create: probedWithV2, cure: func(c *liveCluster) { c.roll("3.5", "--snapshot-count=1") }},
 		"v2-data":         {kind: V2Data, create: withV2Data, cure: deleteV2Data},
 		"learners":        {kind: StoredLearners, isInSnapshot: true, create: grownOn3519, cure: restart},
-		"leftovers":       {kind: Leftovers, isInSnapshot: true, create: restoredOn34, cure: restart},
-		"leftovers-moved": {kind: Leftovers, create: movedOn34, cure: restart},
+		"leftovers":       {kind: Leftovers, isInSnapshot: true, needs34: true, create: restoredOn34, cure: restart},
+		"leftovers-moved": {kind: Leftovers, needs34: true, create: movedOn34, cure: restart},
 		"forced":          {kind: Leftovers, create: forcedOn3521, cure: restart},
 		"forced-3.6":      {kind: Leftovers, create: upgradedAfterForce, cure: restore},
-		"leftovers-3.6":   {kind: Leftovers, isInSnapshot: true, create: upgradedWithLeftovers, cure: restore},
+		"leftovers-3.6":   {kind: Leftovers, isInSnapshot: true, needs34: true, create: upgradedWithLeftovers, cure: restore},
 	}
 }
 
@@ -179,12 +180,17 @@ func TestUpgradeObstacles(t *testing.T) {
 	}
 }
 
-func TestCures(t *testing.T) {
-	if !etcdtest.TestsAll() || testing.Short() {
-		t.Skip("the nightly tier runs this test")
-	}
+func TestCures(t *testing.T) { followCures(t, false) }
+
+func TestCuresAfterEtcd34(t *testing.T) { followCures(t, true) }
+
+// followCures cures and upgrades either the broken clusters that begin on etcd 3.4, or the others.
+func followCures(t *testing.T, on34 bool) {
 	t.Parallel()
 	for name, broken := range brokenClusters() {
+		if broken.needs34 != on34 {
+			continue
+		}
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			c := broken.create(t)

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/needs"
 )
 
 const serviceAccountDir = "/var/run/secrets/kubernetes.io/serviceaccount"
@@ -23,11 +25,11 @@ func inPod(t *testing.T, host string, test func()) {
 		return
 	}
 	if err := syscall.Chroot(root); err != nil {
-		t.Skip(err)
+		needs.Missing(t, "permission to change the root directory: "+err.Error())
 	}
 	listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp", net.JoinHostPort(host, "0"))
 	if err != nil {
-		t.Skip(err)
+		needs.Missing(t, "the address "+host+": "+err.Error())
 	}
 	server := serve(t, listener, authenticatedPod)
 	_, port, err := net.SplitHostPort(listener.Addr().String())
@@ -57,7 +59,7 @@ func runAsRoot(t *testing.T, environment ...string) {
 		}
 	}
 	if err := child.Start(); err != nil {
-		t.Skipf("start a process in a user namespace: %v", err)
+		needs.Missing(t, "root or a user namespace: "+err.Error())
 	}
 	switch err := child.Wait(); {
 	case err == nil && strings.Contains(output.String(), "--- SKIP: "):

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
+	"github.com/etcd-drill/etcd-drill/internal/sys/needs"
 )
 
 func TestRepeatedRestoresAndUndosKeepAllData(t *testing.T) {
@@ -304,9 +305,7 @@ func TestOwnerAndPermissionsAreKept(t *testing.T) {
 }
 
 func TestRestoredDataInheritsOwnerOfEmptyDirectory(t *testing.T) {
-	if os.Geteuid() != 0 {
-		t.Skip("changing the owner requires root")
-	}
+	needs.Root(t)
 	want := owner{uid: 1234, gid: 5678}
 	h := newHost(t, "WAL elsewhere")
 	check(t, errors.Join(os.Mkdir(h.DataDir, 0o700), setOwner(h.DataDir, want)))

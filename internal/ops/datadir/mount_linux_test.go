@@ -8,14 +8,16 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/needs"
 )
 
-// mount mounts a small file system at path. It skips the test if that is not permitted.
+// mount mounts a small file system at path.
 func mount(t *testing.T, path string) {
 	t.Helper()
 	check(t, os.MkdirAll(path, 0o700))
 	if err := unix.Mount("tmpfs", path, "tmpfs", 0, "size=256k"); err != nil {
-		t.Skipf("cannot mount a file system: %v", err)
+		needs.Missing(t, "permission to mount a file system: "+err.Error())
 	}
 	t.Cleanup(func() { check(t, unix.Unmount(path, unix.MNT_DETACH)) })
 }
@@ -107,7 +109,7 @@ func TestDataInALowerOverlayLayer(t *testing.T) {
 			os.Mkdir(layers+"/upper", 0o700), os.Mkdir(layers+"/work", 0o700), os.Mkdir(h.DataDir, 0o700)))
 		options := "redirect_dir=off,lowerdir=" + layers + "/lower,upperdir=" + layers + "/upper,workdir=" + layers + "/work"
 		if err := unix.Mount("overlay", h.DataDir, "overlay", 0, options); err != nil {
-			t.Skipf("cannot mount an overlay: %v", err)
+			needs.Missing(t, "overlayfs: "+err.Error())
 		}
 		t.Cleanup(func() { check(t, unix.Unmount(h.DataDir, unix.MNT_DETACH)) })
 		crashed = h.crashAfter(t, steps, restore, "new")

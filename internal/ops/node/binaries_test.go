@@ -7,13 +7,16 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/needs"
 )
 
 func requireRootOnLinux(t *testing.T) {
 	t.Helper()
-	if os.Geteuid() != 0 || runtime.GOOS != "linux" {
-		t.Skip("only root can create files that belong to root")
+	if runtime.GOOS != "linux" {
+		t.Skip("units and static pods exist only on Linux")
 	}
+	needs.Root(t)
 }
 
 func TestBinariesOfAUnit(t *testing.T) {

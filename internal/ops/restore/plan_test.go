@@ -12,6 +12,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/internal/etcd/startrevision"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
+	"github.com/etcd-drill/etcd-drill/internal/sys/needs"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
@@ -132,7 +133,7 @@ func TestLocalMemberIsComparedByAddress(t *testing.T) {
 	host, _ := os.Hostname() // the lookup then fails
 	address, err := net.ResolveTCPAddr("tcp", host+":2380")
 	if err != nil || host == "localhost" { // etcd does not resolve localhost
-		t.Skip("this host has no name with an address")
+		needs.Missing(t, "a host name with an address")
 	}
 	members := parseMembers(t, "a=http://"+host+":2381,b=http://"+host+":2380")
 	for name, want := range map[string]string{"b": "b", "": "b", "a": ""} {

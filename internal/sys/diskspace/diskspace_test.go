@@ -8,13 +8,15 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/needs"
 )
 
 func TestCheck(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "not", "created")
 	_, free := Free(dir)
 	if free == math.MaxUint64 || free < 4*Reserve {
-		t.Skip("the file system reports no size, or is nearly full")
+		needs.Missing(t, "a temporary directory on a file system with free space")
 	}
 	if err := Check(dir, 1); err != nil {
 		t.Errorf("got %v for one byte", err)

@@ -12,6 +12,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/needs"
 )
 
 // TestMain lets the test binary act as the file system server.
@@ -26,12 +28,12 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// open mounts a file system with one disk, m1, and skips the test if that is not possible. It returns the mount, its backing directory,
-// where no faults apply, and the path of m1 under the mount point.
+// open mounts a file system with one disk, m1. It returns the mount, its backing directory, where no faults apply, and the path
+// of m1 under the mount point.
 func open(t *testing.T) (m *Mount, dir, disk string) {
 	t.Helper()
 	if err := Unable(); err != nil {
-		t.Skip(err)
+		needs.Missing(t, "FUSE: "+err.Error())
 	}
 	dir = t.TempDir()
 	mountPoint := t.TempDir()

@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/needs"
 )
 
 func TestUnmountFindsPathsWithEscapes(t *testing.T) {
@@ -18,7 +20,7 @@ func TestUnmountFindsPathsWithEscapes(t *testing.T) {
 	name := rand.Text()
 	check(t, os.Mkdir(dir, 0o700))
 	if err := unix.Mount(name, dir, "tmpfs", 0, ""); err != nil {
-		t.Skipf("cannot mount a file system: %v", err)
+		needs.Missing(t, "permission to mount a file system: "+err.Error())
 	}
 	t.Cleanup(func() { _ = unix.Unmount(dir, unix.MNT_DETACH) }) // fails if the test has passed
 	file := filepath.Join(dir, "file")
@@ -42,7 +44,7 @@ func TestCloseDoesNotWaitForOtherMountNamespaces(t *testing.T) {
 	})
 	open(t) // its cleanup is the test: it closes the mount while holder still has a copy, and must not hang
 	if err := holder.Start(); err != nil {
-		t.Skipf("cannot create a mount namespace: %v", err)
+		needs.Missing(t, "a mount namespace: "+err.Error())
 	}
 }
 

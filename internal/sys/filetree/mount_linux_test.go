@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/needs"
 )
 
 // mountShare binds a read-only directory of the same file system, which has the file "precious", to root/a/share. The mount is visible
@@ -20,7 +22,7 @@ func mountShare(t *testing.T) (root, share string) {
 	share = t.TempDir()
 	runtime.LockOSThread()
 	if err := unix.Unshare(unix.CLONE_NEWNS); err != nil {
-		t.Skip("only root can mount:", err)
+		needs.Missing(t, "a mount namespace: "+err.Error())
 	}
 	point := filepath.Join(root, "a/share")
 	if err := unix.Mount("", "/", "", unix.MS_REC|unix.MS_PRIVATE, ""); err != nil {

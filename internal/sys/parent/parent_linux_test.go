@@ -5,6 +5,8 @@ import (
 	"os/exec"
 	"syscall"
 	"testing"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/needs"
 )
 
 // "docker run -i" and "docker exec -i" start a session leader whose parent is outside its PID namespace.
@@ -22,7 +24,7 @@ func TestLeaveGroupInAContainer(t *testing.T) {
 	}
 	output, err := cmd.CombinedOutput()
 	if cmd.Process == nil {
-		t.Skipf("needs a PID namespace: %v", err)
+		needs.Missing(t, "a PID namespace: "+err.Error())
 	}
 	if err != nil {
 		t.Errorf("%v: %s", err, output)

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/needs"
 )
 
 var seed = flag.Uint64("seed", 1, "seed for the random names")
@@ -44,9 +46,6 @@ func run(t *testing.T, shell string, lines []string) string {
 		}
 	}
 	args := strings.Fields(shell)
-	if _, err := exec.LookPath(args[0]); err != nil && shell != "bash" {
-		t.Skipf("%s is not installed", args[0])
-	}
 	cmd := exec.CommandContext(t.Context(), args[0], args[1:]...)
 	cmd.Dir = t.TempDir()
 	cmd.Stdin = strings.NewReader(strings.Join(lines, "\n") + "\n")
@@ -60,29 +59,36 @@ func run(t *testing.T, shell string, lines []string) string {
 	return string(out)
 }
 
-func TestShellsReadQuotedNamesUnchanged(t *testing.T) {
-	for _, shell := range []string{"bash", "zsh -f", "busybox sh", "dash"} {
+func TestBashReadsQuotedNamesUnchanged(t *testing.T) { checkQuotedNames(t, "bash") }
+
+func TestOtherShellsReadQuotedNamesUnchanged(t *testing.T) {
+	for _, shell := range []string{"zsh -f", "busybox sh", "dash"} {
 		t.Run(shell, func(t *testing.T) {
-			names := hostileNames(3000)
-			var lines []string
-			for group := range slices.Chunk(names, 7) {
-				lines = append(lines, Comment(strings.Join(group, ""))...)
-				lines = append(lines, Inert([]string{Escape(group[0]), ">hacked"})...)
-				lines = append(lines, Wrap(`printf '%s\000' `+Join(group...)+"  # "+Escape(group[0]))...)
-			}
-			got := strings.Split(strings.TrimSuffix(run(t, shell, lines), "\x00"), "\x00")
-			if len(got) != len(names) {
-				t.Fatalf("the shell read %d words, want %d", len(got), len(names))
-			}
-			for i, name := range names {
-				if shell == "dash" && !IsPrintable(name) { // older versions do not support $'...'
-					continue
-				}
-				if got[i] != name {
-					t.Errorf("%s was read as %q, want %q", Quote(name), got[i], name)
-				}
-			}
+			needs.Tool(t, strings.Fields(shell)[0])
+			checkQuotedNames(t, shell)
 		})
+	}
+}
+
+func checkQuotedNames(t *testing.T, shell string) {
+	names := hostileNames(3000)
+	var lines []string
+	for group := range slices.Chunk(names, 7) {
+		lines = append(lines, Comment(strings.Join(group, ""))...)
+		lines = append(lines, Inert([]string{Escape(group[0]), ">hacked"})...)
+		lines = append(lines, Wrap(`printf '%s\000' `+Join(group...)+"  # "+Escape(group[0]))...)
+	}
+	got := strings.Split(strings.TrimSuffix(run(t, shell, lines), "\x00"), "\x00")
+	if len(got) != len(names) {
+		t.Fatalf("the shell read %d words, want %d", len(got), len(names))
+	}
+	for i, name := range names {
+		if shell == "dash" && !IsPrintable(name) { // older versions do not support $'...'
+			continue
+		}
+		if got[i] != name {
+			t.Errorf("%s was read as %q, want %q", Quote(name), got[i], name)
+		}
 	}
 }
 
