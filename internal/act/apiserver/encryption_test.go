@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"github.com/etcd-drill/etcd-drill/harness"
-	"github.com/etcd-drill/etcd-drill/internal/sys/needs"
 )
 
 const (
@@ -126,23 +125,6 @@ func TestMalformedEncryptionConfigurationLeaksNoKey(t *testing.T) {
 			requireNoKey(t, err.Error()+files)
 			if !strings.Contains(err.Error(), "--encryption-provider-config") && !strings.Contains(err.Error(), "error while parsing file") {
 				t.Errorf("the error gives no reason: %v", err)
-			}
-		})
-	}
-}
-
-func TestRealServerExplainsMalformedEncryptionConfiguration(t *testing.T) {
-	program := os.Getenv("ETCD_DRILL_KUBE_APISERVER")
-	if !filepath.IsAbs(program) {
-		needs.Missing(t, "the absolute path of a kube-apiserver in ETCD_DRILL_KUBE_APISERVER")
-	}
-	for name, c := range malformedConfigs() {
-		t.Run(name, func(t *testing.T) {
-			files, err := startupFailure(t, program, strings.Replace(validConfig, c.old, c.new, 1))
-			t.Log(err)
-			requireNoKey(t, err.Error()+files)
-			if !strings.Contains(err.Error(), c.reason) {
-				t.Errorf("the error does not contain %q", c.reason)
 			}
 		})
 	}

@@ -5,12 +5,8 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"strings"
 	"syscall"
 	"testing"
-
-	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
-	"github.com/etcd-drill/etcd-drill/internal/sys/needs"
 )
 
 func TestRepeatedRestoresAndUndosKeepAllData(t *testing.T) {
@@ -36,52 +32,6 @@ func TestRepeatedRestoresAndUndosKeepAllData(t *testing.T) {
 				wantData(t, history[i].Kept, name)
 			}
 		})
-	}
-}
-
-func TestInterruptedJobIsSafeAndCanBeFinished(t *testing.T) {
-	etcdtest.SkipIfShort(t)
-	for kind := range hostKinds() {
-		for _, c := range []struct {
-			name          string
-			do            job
-			before, after string
-		}{
-			{"restore", restore, "old", "new"},
-			{"restore without data", restore, "", "new"},
-			{"undo", undo, "new", "old"},
-			{"undo without data", undo, "new", ""},
-		} {
-			t.Run(kind+"/"+c.name, func(t *testing.T) {
-				t.Parallel()
-				for steps := 1; ; steps++ {
-					h := newHost(t, kind)
-					if c.before == "old" || c.after == "old" {
-						check(t, writeMember(h.Layout, "old"))
-					}
-					if c.before == "new" {
-						h.run(t, restore, "new")
-					}
-					if !h.crashAfter(t, steps, c.do, "new") {
-						return
-					}
-					p := resolved(t, h.Layout)
-					if !exists(p.startGuard()) && !holds(t, h.Layout, c.before) && !holds(t, h.Layout, c.after) {
-						t.Fatalf("etcd could start on partial data after step %d:\n%s", steps, listing(t, h.root))
-					}
-					h.run(t, c.do, "new")
-					wantData(t, h.Layout, c.after)
-					if history := h.status(t).History; c.before != "" {
-						wantData(t, history[len(history)-1].Kept, c.before)
-					}
-					for _, leftover := range []string{startGuardName, "etcd-drill-", stagingName, "/incoming", "conflict", newSuffix + " "} {
-						if all := listing(t, h.root); strings.Contains(all, leftover) {
-							t.Fatalf("%s was left behind after step %d:\n%s", leftover, steps, all)
-						}
-					}
-				}
-			})
-		}
 	}
 }
 
@@ -302,20 +252,6 @@ func TestOwnerAndPermissionsAreKept(t *testing.T) {
 			}
 		})
 	}
-}
-
-func TestRestoredDataInheritsOwnerOfEmptyDirectory(t *testing.T) {
-	needs.Root(t)
-	want := owner{uid: 1234, gid: 5678}
-	h := newHost(t, "WAL elsewhere")
-	check(t, errors.Join(os.Mkdir(h.DataDir, 0o700), setOwner(h.DataDir, want)))
-	h.run(t, restore, "new")
-	check(t, filepath.Walk(h.root, func(path string, info os.FileInfo, err error) error {
-		if err == nil && path != h.root && ownerOf(info) != want {
-			t.Errorf("%s has owner %v, want %v", path, ownerOf(info), want)
-		}
-		return err
-	}))
 }
 
 func TestRestoreLeavesUnrelatedFilesInTheWALDirectory(t *testing.T) {

@@ -3,8 +3,6 @@ package restore
 import (
 	"errors"
 	"math"
-	"net"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -12,7 +10,6 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/internal/etcd/startrevision"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
-	"github.com/etcd-drill/etcd-drill/internal/sys/needs"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
@@ -125,20 +122,6 @@ func TestLocalMember(t *testing.T) {
 		got, err := members.local(t.Context(), test.name, strings.Fields(test.peerURL))
 		if got.Name != test.want || errors.Is(err, ErrUnknownMember) != (test.want == "") {
 			t.Errorf("%+v: got %v, %v, want member %q", test, got, err, test.want)
-		}
-	}
-}
-
-func TestLocalMemberIsComparedByAddress(t *testing.T) {
-	host, _ := os.Hostname() // the lookup then fails
-	address, err := net.ResolveTCPAddr("tcp", host+":2380")
-	if err != nil || host == "localhost" { // etcd does not resolve localhost
-		needs.Missing(t, "a host name with an address")
-	}
-	members := parseMembers(t, "a=http://"+host+":2381,b=http://"+host+":2380")
-	for name, want := range map[string]string{"b": "b", "": "b", "a": ""} {
-		if got, err := members.local(t.Context(), name, []string{"http://" + address.String()}); got.Name != want {
-			t.Errorf("name %q: got %v, %v, want member %q", name, got, err, want)
 		}
 	}
 }

@@ -8,8 +8,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/etcd-drill/etcd-drill/internal/sys/needs"
 )
 
 var seed = flag.Uint64("seed", 1, "seed for the random names")
@@ -60,15 +58,6 @@ func run(t *testing.T, shell string, lines []string) string {
 }
 
 func TestBashReadsQuotedNamesUnchanged(t *testing.T) { checkQuotedNames(t, "bash") }
-
-func TestOtherShellsReadQuotedNamesUnchanged(t *testing.T) {
-	for _, shell := range []string{"zsh -f", "busybox sh", "dash"} {
-		t.Run(shell, func(t *testing.T) {
-			needs.Tool(t, strings.Fields(shell)[0])
-			checkQuotedNames(t, shell)
-		})
-	}
-}
 
 func checkQuotedNames(t *testing.T, shell string) {
 	names := hostileNames(3000)

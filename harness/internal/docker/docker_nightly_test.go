@@ -1,0 +1,28 @@
+//go:build integration && nightly
+
+package docker_test
+
+import (
+	"testing"
+
+	"github.com/etcd-drill/etcd-drill/harness/internal/docker"
+	"github.com/etcd-drill/etcd-drill/harness/internal/runtimetest"
+)
+
+func TestVolumesAndAddresses(t *testing.T) {
+	t.Parallel()
+	runtimetest.Run(t, open(t, docker.Config{Sharing: docker.SharingVolume, Reach: docker.ReachAddress}))
+}
+
+func TestBindMountsAndPublishedPorts(t *testing.T) {
+	t.Parallel()
+	runtimetest.RunClusters(t, open(t, docker.Config{Sharing: docker.SharingBind, Reach: docker.ReachPublished}))
+}
+
+func TestOtherVersions(t *testing.T) {
+	for _, version := range []string{"3.5", "3.6"} {
+		t.Run(version, func(t *testing.T) {
+			runtimetest.RunVersion(t, open(t, docker.Config{Sharing: docker.SharingBind, Reach: docker.ReachAddress}), version)
+		})
+	}
+}
