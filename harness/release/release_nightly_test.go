@@ -21,9 +21,6 @@ import (
 const testVersion = "3.6.16"
 
 func TestConcurrentBuildsCompileOnce(t *testing.T) {
-	if testing.Short() {
-		t.Skip("compiles etcd")
-	}
 	seen := &recorder{}
 	dir := t.TempDir()
 	var group sync.WaitGroup
@@ -59,9 +56,6 @@ func TestConcurrentBuildsCompileOnce(t *testing.T) {
 }
 
 func TestCancelledBuildLeavesNothing(t *testing.T) {
-	if testing.Short() {
-		t.Skip("compiles etcd")
-	}
 	t.Setenv("GOCACHE", filepath.Join(t.TempDir(), "gocache")) // a cold cache, so that there is something to interrupt
 	dir := t.TempDir()
 	stop := errors.New("enough")

@@ -15,9 +15,6 @@ import (
 
 // The only worker waits an hour after its first write, as if it were stuck, so only a standby write can end AwaitAvailable.
 func TestMeterWritesWhileTheWorkersAreStuck(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts etcd")
-	}
 	ctx := t.Context()
 	member := loadtest.StartMember(t)
 	book := newMemLedger()

@@ -13,9 +13,6 @@ import (
 
 // A frozen member never responds, so the pause and Stop can only return by canceling the requests.
 func TestOrdinaryClientDoesNotCountCanceledRequests(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts etcd")
-	}
 	ctx := t.Context()
 	member := loadtest.StartMember(t)
 	l, err := Start(ctx, Options{

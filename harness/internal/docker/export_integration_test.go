@@ -10,7 +10,6 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/harness/linked"
 	"github.com/etcd-drill/etcd-drill/harness/release"
-	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
 	"github.com/etcd-drill/etcd-drill/internal/sys/needs"
 	"github.com/etcd-drill/etcd-drill/internal/testcluster/containers"
 )
@@ -19,7 +18,6 @@ import (
 // is expected: with ETCD_DRILL_RUNTIME=process, or if the runtime is selected automatically and no engine is available.
 func NeedEngine(t *testing.T, err error) {
 	t.Helper()
-	etcdtest.SkipIfShort(t)
 	switch wanted := os.Getenv("ETCD_DRILL_RUNTIME"); {
 	case wanted == "process":
 		needs.Missing(t, "a container engine, which ETCD_DRILL_RUNTIME=process rules out")

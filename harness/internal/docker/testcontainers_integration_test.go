@@ -7,6 +7,8 @@ import (
 	"errors"
 	"strings"
 	"testing"
+
+	"github.com/testcontainers/testcontainers-go"
 )
 
 // The reaper fails even if its image is available, because the engine's socket cannot be mounted from that path.

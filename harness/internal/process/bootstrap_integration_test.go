@@ -17,7 +17,6 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/harness/identity"
-	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
 )
 
 // hookedSite is a site that calls beforeStart with a node's name before it starts that node.
@@ -45,7 +44,6 @@ func (n hookedNode) Start(ctx context.Context) error {
 // prepareHooked prepares a new cluster of three members, which it also returns in the order of their peer URLs.
 func prepareHooked(t *testing.T) (site *hookedSite, cluster *harness.Cluster, members []*harness.Member) {
 	t.Helper()
-	etcdtest.SkipIfShort(t)
 	run, err := harness.NewRun(harness.RunConfig{StateDir: t.TempDir(), WorkDir: filepath.Join(t.TempDir(), "work")})
 	check(t, err)
 	t.Cleanup(func() { check(t, run.Close(false)) })

@@ -15,14 +15,12 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/harness/internal/process"
-	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
 	"github.com/etcd-drill/etcd-drill/internal/etcd/exitcause"
 	"github.com/etcd-drill/etcd-drill/internal/sys/needs"
 )
 
 // The two members get less space than one WAL segment needs.
 func TestFullDiskIsReported(t *testing.T) {
-	etcdtest.SkipIfShort(t)
 	needs.Root(t)
 	small := t.TempDir()
 	err := unix.Mount("tmpfs", small, "tmpfs", 0, "size=40m,mode=700")
@@ -63,7 +61,6 @@ func TestFullDiskIsReported(t *testing.T) {
 
 // Another listener takes the port of a member that is not running.
 func TestStartFailsIfPortIsInUse(t *testing.T) {
-	etcdtest.SkipIfShort(t)
 	rt := runtimeWith(t, process.Config{})
 	run, err := harness.NewRun(harness.RunConfig{StateDir: t.TempDir(), WorkDir: filepath.Join(t.TempDir(), "work")})
 	check(t, err)

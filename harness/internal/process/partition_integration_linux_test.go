@@ -15,13 +15,11 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/harness/identity"
-	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
 )
 
 // startSingle starts a cluster of one member in a run with the given requests.
 func startSingle(t *testing.T, cfg harness.RunConfig) (*harness.Member, harness.Place) {
 	t.Helper()
-	etcdtest.SkipIfShort(t)
 	cfg.StateDir = t.TempDir()
 	cfg.WorkDir = filepath.Join(t.TempDir(), "work")
 	run, err := harness.NewRun(cfg)

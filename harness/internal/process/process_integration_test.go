@@ -11,7 +11,6 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/internal/process"
 	"github.com/etcd-drill/etcd-drill/harness/internal/runtimetest"
 	"github.com/etcd-drill/etcd-drill/harness/release"
-	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
 )
 
 // open returns a runtime that uses the embedded etcd, unless ETCD_DRILL_ETCD selects a different build.
@@ -23,7 +22,6 @@ func open(t *testing.T) harness.Runtime {
 }
 
 func TestProcesses(t *testing.T) {
-	etcdtest.SkipIfShort(t)
 	runtimetest.Run(t, open(t))
 }
 

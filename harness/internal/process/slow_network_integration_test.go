@@ -9,11 +9,9 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/harness/identity"
-	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
 )
 
 func TestDelayEndsWhenTheMemberRestarts(t *testing.T) {
-	etcdtest.SkipIfShort(t)
 	ctx := t.Context()
 	run, err := harness.NewRun(harness.RunConfig{StateDir: t.TempDir(), WorkDir: filepath.Join(t.TempDir(), "work"), SlowNetwork: true})
 	check(t, err)

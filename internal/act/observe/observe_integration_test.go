@@ -9,7 +9,6 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-drill/etcd-drill/harness/identity"
-	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
 	"github.com/etcd-drill/etcd-drill/internal/load/loadtest"
 )
 
@@ -17,7 +16,6 @@ func TestMain(m *testing.M) { loadtest.Main(m) }
 
 // A member's last sighting can predate its death. Close may ignore that member only if its cluster has been replaced.
 func TestCloseAfterAnOutdatedSighting(t *testing.T) {
-	etcdtest.SkipIfShort(t)
 	const deadCluster identity.ClusterID = 1
 	for name, isReplaced := range map[string]bool{"of a replaced cluster": true, "of the current cluster": false} {
 		t.Run(name, func(t *testing.T) {

@@ -15,7 +15,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 	"github.com/etcd-drill/etcd-drill/internal/sys/loopback"
 	"github.com/etcd-drill/etcd-drill/internal/sys/needs"
@@ -105,7 +104,6 @@ func TestRunbookThatKeepsEtcdInForeground(t *testing.T) {
 
 // Each runbook fails after more than twice the ready timeout.
 func TestRunbookThatFailsLateIsAwaited(t *testing.T) {
-	etcdtest.SkipIfShort(t)
 	const background = pythonImports + "p = s.Popen(etcd)\n"
 	for name, runbook := range map[string]struct{ interpreter, text string }{
 		"sleep":           {"sh", "etcd server & sleep 2.5; exit 7"},

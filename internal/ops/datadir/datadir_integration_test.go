@@ -9,12 +9,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
 	"github.com/etcd-drill/etcd-drill/internal/sys/needs"
 )
 
 func TestInterruptedJobIsSafeAndCanBeFinished(t *testing.T) {
-	etcdtest.SkipIfShort(t)
 	for kind := range hostKinds() {
 		for _, c := range []struct {
 			name          string

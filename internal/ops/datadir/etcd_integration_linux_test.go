@@ -17,7 +17,6 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/harness/linked"
 	"github.com/etcd-drill/etcd-drill/harness/release"
-	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 	"github.com/etcd-drill/etcd-drill/internal/sys/loopback"
 	"github.com/etcd-drill/etcd-drill/internal/sys/userdir"
@@ -53,7 +52,6 @@ type server struct {
 // startEtcd starts etcd with --initial-cluster-state=new, so it starts empty unless something prevents that.
 func startEtcd(t *testing.T, l Layout, token string) *server {
 	t.Helper()
-	etcdtest.SkipIfShort(t)
 	client, clientErr := loopback.FreeAddress(t.Context())
 	peer, peerErr := loopback.FreeAddress(t.Context())
 	check(t, errors.Join(clientErr, peerErr))

@@ -5,13 +5,10 @@ package datadir
 import (
 	"path/filepath"
 	"testing"
-
-	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
 )
 
 // After every step of a job, some files are removed. The job must then be finished or canceled, and a new restore must succeed.
 func TestInterruptedJobCanBeEndedAfterARemoval(t *testing.T) {
-	etcdtest.SkipIfShort(t)
 	for _, kind := range []string{"default", "no atomic exchange", "WAL elsewhere"} {
 		for jobName, do := range map[string]job{"restore": restore, "undo": undo} {
 			for _, pattern := range []string{"etcd-drill/incoming-*", "etcd-drill/before-*", "etcd-drill", "member", startGuardName} {
