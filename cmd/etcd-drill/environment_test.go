@@ -4,7 +4,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
 	"testing"
 )
 
@@ -51,19 +50,4 @@ func writeScript(t *testing.T, text string) string {
 		t.Fatal(err)
 	}
 	return path
-}
-
-// withLimit makes the command run after `ulimit LIMIT`.
-func withLimit(cmd *exec.Cmd, limit string) *exec.Cmd {
-	cmd.Path = "/bin/sh"
-	cmd.Args = append([]string{"sh", "-c", "ulimit " + limit + ` && exec "$@"`, "sh"}, cmd.Args...)
-	return cmd
-}
-
-// requireContains fails the test unless the output contains the text.
-func requireContains(t *testing.T, output, text string) {
-	t.Helper()
-	if !strings.Contains(output, text) {
-		t.Fatalf("%q is missing; got output\n%.4000s\nwant it to contain %q", text, output, text)
-	}
 }

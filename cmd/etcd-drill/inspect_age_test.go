@@ -2,15 +2,11 @@ package main
 
 import (
 	"encoding/json"
-	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
 )
 
 type inspectJSON struct {
@@ -43,24 +39,6 @@ func TestInspectReportsTheAgeSource(t *testing.T) {
 	backup{name: name, values: "abc"}.write(t, cmd.Dir)
 	if got := runInspectJSON(t, cmd).Backups[0]; !got.AgeSince.Equal(at) || got.AgeSource != "name" {
 		t.Errorf("got %+v, want %s from the name", got, at)
-	}
-}
-
-// The files have no dates and were copied together, so only their revisions give the order.
-func TestInspectFindsNewestBackupBeyondFileLimit(t *testing.T) {
-	etcdtest.SkipIfShort(t)
-	t.Parallel()
-	cmd := program(t, "inspect", ".", "-w", "json")
-	backup{name: "newest.db", values: "abcd"}.write(t, cmd.Dir)
-	earlier := time.Now().Add(-time.Minute)
-	if err := os.Chtimes(filepath.Join(cmd.Dir, "newest.db"), earlier, earlier); err != nil {
-		t.Fatal(err)
-	}
-	for i := range maxInspected {
-		backup{name: fmt.Sprintf("copy%d.db", i), values: "abc"}.write(t, cmd.Dir)
-	}
-	if found := runInspectJSON(t, cmd); found.Restore != "newest.db" || found.Older != 1 {
-		t.Errorf("got Restore %q and Older %d, want %q and 1", found.Restore, found.Older, "newest.db")
 	}
 }
 

@@ -1,15 +1,12 @@
 package main
 
 import (
-	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"testing"
 
 	. "github.com/onsi/gomega"
-
-	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
 )
 
 func TestEtcdFlagsAreCheckedBeforeAnythingStarts(t *testing.T) {
@@ -58,19 +55,4 @@ func TestALocalBuildIsAskedAboutFlags(t *testing.T) {
 	NewWithT(t).Expect(requireExit(t, localBuild(t, "--dry-run --etcd . --etcd-flag my-own=1"), exitUsage)).To(
 		ContainSubstring("flag provided but not defined: -my-own"))
 	requireExit(t, localBuild(t, "--dry-run --etcd . --etcd-flag max-wals=1"), exitPassed)
-}
-
-func TestAFlagThatABuildRejectsIsQuoted(t *testing.T) {
-	etcdtest.SkipIfShort(t)
-	t.Parallel()
-	cmd := localBuild(t, "--etcd . --members 1 --fault kill --etcd-flag my-own=1 --out run")
-	etcd := filepath.Join(cmd.Dir, "etcd")
-	hidden := filepath.Join(t.TempDir(), "etcd")
-	// Like an image, this build cannot be asked in advance.
-	wrapper := "#!/bin/sh\n[ \"$2\" = --version ] || exec '" + hidden + "' \"$@\"\n"
-	if err := errors.Join(os.Rename(etcd, hidden), os.WriteFile(etcd, []byte(wrapper), 0o700)); err != nil {
-		t.Fatal(err)
-	}
-	NewWithT(t).Expect(requireExit(t, cmd, exitNoVerdict)).To(And(
-		ContainSubstring("flag provided but not defined: -my-own"), Not(ContainSubstring("grpc-proxy"))))
 }

@@ -1,3 +1,5 @@
+//go:build integration
+
 package main
 
 import (
@@ -8,8 +10,6 @@ import (
 	"testing"
 
 	. "github.com/onsi/gomega"
-
-	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
 )
 
 // daemon starts a process with a child, in a new session and with an empty environment, as su and sudo do.
@@ -18,7 +18,6 @@ const daemon = "setsid env -i /bin/sh -c 'sleep 90 & echo started >&3; wait' &\n
 // appCommand returns a rehearsal whose --app script runs the given commands to start the application.
 func appCommand(t *testing.T, start string, flags ...string) *exec.Cmd {
 	t.Helper()
-	etcdtest.SkipIfShort(t)
 	script := writeScript(t, "#!/bin/sh\n[ $1 = start ] || exit 0\n"+start)
 	return userCommand(t, append([]string{"rehearse", "--app", script, "--members=1", "--out=run"}, flags...)...)
 }

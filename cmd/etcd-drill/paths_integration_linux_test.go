@@ -1,3 +1,5 @@
+//go:build integration
+
 package main
 
 import (
@@ -7,15 +9,12 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
-
-	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
 )
 
 // latin1 is a file name that is not valid UTF-8.
 const latin1 = "m\xe4rz"
 
 func TestPathsNeedNotBeUTF8(t *testing.T) {
-	etcdtest.SkipIfShort(t)
 	dir := filepath.Join(t.TempDir(), latin1)
 	backups := filepath.Join(dir, "backups")
 	if err := os.MkdirAll(backups, 0o700); err != nil {

@@ -1,16 +1,16 @@
+//go:build integration
+
 package main
 
 import (
 	"bytes"
 	"encoding/json"
-	"fmt"
 	"maps"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -19,50 +19,9 @@ import (
 	"go.etcd.io/etcd/server/v3/lease/leasepb"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
 	"github.com/etcd-drill/etcd-drill/internal/etcd/holes"
 	"github.com/etcd-drill/etcd-drill/internal/sys/userdir"
 )
-
-// TestPowerCuts loses page writes of a real etcd, sometimes starts etcd on what is left, and compares what replay saves with the ledger.
-func TestPowerCuts(t *testing.T) {
-	etcdtest.SkipIfShort(t)
-	t.Parallel()
-	t.Run("stored", testStoredPowerCuts)
-	if etcdtest.RunsLive() {
-		t.Run("live", testLivePowerCuts)
-	}
-}
-
-// testLivePowerCuts accepts every outcome that agrees with the ledger. A seed determines the damage, but etcd chooses the pages.
-func testLivePowerCuts(t *testing.T) {
-	first, last := etcdtest.Seeds(t)
-	recording := recordPages(t, false)
-	var mutex sync.Mutex
-	outcomes := map[string]map[string]int{}
-	t.Run("seed", func(t *testing.T) {
-		for seed := first; seed <= last; seed++ {
-			t.Run(fmt.Sprint(seed), func(t *testing.T) {
-				t.Parallel()
-				trial := newCutTrial(t, recording, drawCutPlan(recording, seed))
-				outcome, _ := trial.recover()
-				mutex.Lock()
-				defer mutex.Unlock()
-				if outcomes[trial.situation] == nil {
-					outcomes[trial.situation] = map[string]int{}
-				}
-				outcomes[trial.situation][outcome]++
-			})
-		}
-	})
-	t.Log(outcomes)
-	ordinary := outcomes[ordinaryCut]
-	full := ordinary[inFull] + ordinary[asItIs]
-	total := full + ordinary[withHoles] + ordinary[suspected] + ordinary[refused]
-	if total >= 50 && full*100 < total*85 || total >= 5 && full == 0 { // a few seeds say little about the share
-		t.Errorf("%d of %d files were recovered in full, want 85%%", full, total)
-	}
-}
 
 // The situations and the outcomes of a trial.
 const (

@@ -1,3 +1,5 @@
+//go:build integration
+
 package main
 
 import (
@@ -10,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/etcd-drill/etcd-drill/internal/spec"
+	"github.com/etcd-drill/etcd-drill/internal/sys/needs"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
@@ -148,8 +151,8 @@ func TestRunbookExtractsWithoutTouchingExistingFiles(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			if _, err := exec.LookPath("zip"); strings.HasPrefix(name, "zip") && err != nil {
-				t.Skip("zip is not installed")
+			if strings.HasPrefix(name, "zip") {
+				needs.Tool(t, "zip")
 			}
 			h := newTestHost(t)
 			h.mustRun("cp backup.db plain && " + c.prepare)

@@ -1,14 +1,15 @@
+//go:build integration
+
 package main
 
 import (
 	"os"
+	"os/exec"
 	"path/filepath"
 	"runtime/debug"
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
 )
 
 // skipUnderRace skips a test that limits virtual memory, because the race detector reserves terabytes of it.
@@ -21,7 +22,6 @@ func skipUnderRace(t *testing.T) {
 }
 
 func TestResourceLimitGivesNoVerdict(t *testing.T) {
-	etcdtest.SkipIfShort(t)
 	skipUnderRace(t)
 	runbook := writeScript(t, "#!/bin/sh\nexec etcdutl snapshot restore \"$DRILL_BACKUP\" --data-dir restored\n")
 	for name, c := range map[string]struct {
@@ -57,7 +57,6 @@ func TestDatabaseTooLargeToMapIsNotCorrupt(t *testing.T) {
 }
 
 func TestCorruptBackupFailsUnderResourceLimit(t *testing.T) {
-	etcdtest.SkipIfShort(t)
 	skipUnderRace(t)
 	data, err := os.ReadFile(realSnapshot(t))
 	if err != nil {
@@ -70,4 +69,19 @@ func TestCorruptBackupFailsUnderResourceLimit(t *testing.T) {
 	}
 	requireExit(t, userCommand(t, "check", path), exitFailed)
 	requireExit(t, withLimit(userCommand(t, "check", path), "-v 8388608"), exitFailed)
+}
+
+// withLimit makes the command run after `ulimit LIMIT`.
+func withLimit(cmd *exec.Cmd, limit string) *exec.Cmd {
+	cmd.Path = "/bin/sh"
+	cmd.Args = append([]string{"sh", "-c", "ulimit " + limit + ` && exec "$@"`, "sh"}, cmd.Args...)
+	return cmd
+}
+
+// requireContains fails the test unless the output contains the text.
+func requireContains(t *testing.T, output, text string) {
+	t.Helper()
+	if !strings.Contains(output, text) {
+		t.Fatalf("%q is missing; got output\n%.4000s\nwant it to contain %q", text, output, text)
+	}
 }

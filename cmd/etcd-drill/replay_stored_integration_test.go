@@ -1,3 +1,5 @@
+//go:build integration
+
 package main
 
 import (
@@ -58,8 +60,10 @@ type storedTrial struct {
 	Served, Failed writeLedger
 }
 
-// testStoredPowerCuts requires the exact result for each case, besides agreement with the ledger.
-func testStoredPowerCuts(t *testing.T) {
+// TestPowerCuts replays the files of a real etcd that has lost page writes, and was sometimes started on what was left. It requires the
+// exact result for each case, besides agreement with the ledger.
+func TestPowerCuts(t *testing.T) {
+	t.Parallel()
 	dir := etcdtest.Fixture(t, "powercuts/members", *updateFixtures, func(dir string) { recordPowerCuts(t, dir) })
 	stored := etcdtest.ReadValue[storedCuts](t, dir)
 	for _, c := range cutCases() {

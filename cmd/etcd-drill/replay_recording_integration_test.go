@@ -1,3 +1,5 @@
+//go:build integration
+
 package main
 
 import (
@@ -25,7 +27,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
-// damageEtcdEnv is the path of the etcd binary that writes the files for TestPowerCuts. The default is the embedded etcd.
+// damageEtcdEnv is the path of the etcd binary that writes the files for the power cuts. The default is the embedded etcd.
 const damageEtcdEnv = "E2E_DAMAGE_ETCD"
 
 func succeed(t *testing.T, err error) {

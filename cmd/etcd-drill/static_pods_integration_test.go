@@ -1,3 +1,5 @@
+//go:build integration
+
 package main
 
 import (
@@ -13,6 +15,7 @@ import (
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/internal/ops/node"
+	"github.com/etcd-drill/etcd-drill/internal/sys/needs"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
@@ -64,9 +67,7 @@ func (n podNode) member() node.Member {
 // TestNoProcedureStopsEtcdThatTheKubeletCannotStart runs the three implementations that stop static pods on the same nodes.
 func TestNoProcedureStopsEtcdThatTheKubeletCannotStart(t *testing.T) {
 	t.Parallel()
-	if _, err := exec.LookPath("curl"); err != nil {
-		t.Skip("the scripts need curl to ask the kubelet")
-	}
+	needs.Tool(t, "curl") // the scripts ask the kubelet with it
 	port := func(handler http.Handler) string {
 		server := httptest.NewServer(handler)
 		t.Cleanup(server.Close)

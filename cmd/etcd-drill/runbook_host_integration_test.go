@@ -1,3 +1,5 @@
+//go:build integration
+
 package main
 
 import (
@@ -22,7 +24,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/etcd-drill/etcd-drill/harness/identity"
-	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
 	"github.com/etcd-drill/etcd-drill/internal/sys/loopback"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
@@ -39,7 +40,6 @@ type testHost struct {
 // newTestHost returns a host with a snapshot in backup.db and old data in data/member.
 func newTestHost(t *testing.T) *testHost {
 	t.Helper()
-	etcdtest.SkipIfShort(t)
 	if runtime.GOOS != "linux" {
 		t.Skip("runbooks are scripts for Linux")
 	}

@@ -1,3 +1,5 @@
+//go:build integration
+
 package main
 
 import (
@@ -11,16 +13,13 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
+	"github.com/etcd-drill/etcd-drill/internal/sys/needs"
 )
 
-// promtool runs promtool. If it is not installed, the test is skipped, which .ci/run does not accept.
+// promtool runs promtool, which must succeed.
 func promtool(t *testing.T, input string, args ...string) {
 	t.Helper()
-	if _, err := exec.LookPath("promtool"); err != nil {
-		t.Skip(err)
-	}
-	cmd := exec.CommandContext(t.Context(), "promtool", args...)
+	cmd := exec.CommandContext(t.Context(), needs.Tool(t, "promtool"), args...)
 	cmd.Stdin = strings.NewReader(input)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Errorf("promtool %q: %v\n%s", args, err, out)
@@ -41,7 +40,6 @@ type alertTests struct {
 }
 
 func TestAlertTestsUseRealSeries(t *testing.T) {
-	etcdtest.SkipIfShort(t)
 	d := newJobDir(t)
 	d.write("good.db", validBackup(d))
 	d.write("old.db", validBackup(d))
@@ -111,7 +109,6 @@ func statusSeries(files []string) map[string]string {
 
 // TestDocumentedCronLine runs the crontab entry in docs/backup.md as cron does, with its absolute paths moved to a temporary directory.
 func TestDocumentedCronLine(t *testing.T) {
-	etcdtest.SkipIfShort(t)
 	d := newJobDir(t)
 	page, err := os.ReadFile("../../docs/backup.md")
 	d.check(err)

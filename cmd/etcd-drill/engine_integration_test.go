@@ -1,3 +1,5 @@
+//go:build integration
+
 package main
 
 import (
@@ -17,7 +19,6 @@ import (
 	"testing"
 
 	"github.com/etcd-drill/etcd-drill/harness"
-	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
 	"github.com/etcd-drill/etcd-drill/internal/ops/doctor"
 	"github.com/etcd-drill/etcd-drill/internal/testcluster/runrecord"
 )
@@ -97,7 +98,6 @@ func runDoctor(t *testing.T, cmd *exec.Cmd) (string, doctor.Finding) {
 }
 
 func TestProcessRuntimeDoesNotContactEngine(t *testing.T) {
-	etcdtest.SkipIfShort(t)
 	engine := (&fakeEngine{os: runtime.GOOS}).start(t)
 	selected, finding := runDoctor(t, engine.command(t, "doctor", "--runtime", "process"))
 	if selected != "process" || finding.State != doctor.Unknown {
@@ -133,7 +133,6 @@ func TestDoctorSelectsRuntimeForEnginePlatform(t *testing.T) {
 
 // The fake engine cannot run containers, so the check passes only with local processes.
 func TestAutoUsesLocalProcessesIfEngineCannotRunEmbeddedEtcd(t *testing.T) {
-	etcdtest.SkipIfShort(t)
 	engine := (&fakeEngine{os: "plan9"}).start(t)
 	requireExit(t, engine.command(t, "check", realSnapshot(t), "--members", "1", "--etcd", "3.7"), exitPassed)
 }
