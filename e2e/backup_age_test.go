@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e
 
 import (
@@ -12,7 +14,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/report"
 )
 
-var _ = Describe("backup age", Label("cli", "etcd"), func() {
+var _ = Describe("backup age", func() {
 	It("misses the RPO for an old backup that was just downloaded", func(ctx SpecContext) {
 		u := processUser()
 		taken := time.Now().Add(-12 * time.Hour).Truncate(time.Second)

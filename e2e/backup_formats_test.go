@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e
 
 import (
@@ -14,8 +16,8 @@ import (
 // checkLine matches a row of the table in docs/backup-formats.md and captures its command.
 var checkLine = regexp.MustCompile("(?m)^\\|.*\\| `(.*etcd-drill check .*)` \\|$")
 
-var _ = Describe("docs/backup-formats.md", Label("cli", "etcd"), func() {
-	It("has a working check command for each backup tool", Label("full"), func(ctx SpecContext) {
+var _ = Describe("docs/backup-formats.md", func() {
+	It("has a working check command for each backup tool", Label("nightly"), func(ctx SpecContext) {
 		u := processUser()
 		good := must(os.ReadFile(kubernetesBackup))
 		truncated := good[:len(good)/2]

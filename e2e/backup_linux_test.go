@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e
 
 import (
@@ -14,12 +16,13 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/internal/ops/node"
 	"github.com/etcd-drill/etcd-drill/internal/sys/diskspace"
+	"github.com/etcd-drill/etcd-drill/internal/sys/needs"
 )
 
-var _ = Describe("backup on a member's host", Label("cli", "etcd"), func() {
-	It("leaves the member its disk space for 30 jobs, and recovers from a shortage by itself", Label("full"), func(ctx SpecContext) {
+var _ = Describe("backup on a member's host", func() {
+	It("leaves the member its disk space for 30 jobs, and recovers from a shortage by itself", Label("nightly"), func(ctx SpecContext) {
 		a := newOwnCluster(ctx, "http", "a")[0]
-		mountOrSkip("tmpfs", a.home, "tmpfs", "size=950m,mode=700")
+		mountForSpec("tmpfs", a.home, "tmpfs", "size=950m,mode=700")
 		a.start()
 		DeferCleanup(a.kill) // before the file system is unmounted
 		client := a.client(ctx)
@@ -82,9 +85,9 @@ var _ = Describe("backup on a member's host", Label("cli", "etcd"), func() {
 		must(client.Put(ctx, "small", "value"))
 	})
 
-	It("recognizes its member under a new host name, but not another with the same ID and data", Label("full"), func(ctx SpecContext) {
+	It("recognizes its member under a new host name, but not another with the same ID and data", Label("nightly"), func(ctx SpecContext) {
 		if exec.Command("unshare", "--uts", "true").Run() != nil {
-			Skip("only root can change the host name")
+			needs.Missing(GinkgoT(), "the permission to change the host name")
 		}
 		a := newOwnCluster(ctx, "http", "a")[0]
 		startAndFill := func() {
@@ -114,9 +117,7 @@ var _ = Describe("backup on a member's host", Label("cli", "etcd"), func() {
 	})
 
 	It("verifies with the unit's etcd only if it works and nobody but root can change it", func(ctx SpecContext) {
-		if os.Geteuid() != 0 {
-			Skip("only root can create files that belong to root")
-		}
+		needs.Root(GinkgoT())
 		a := newUnit(newOwnCluster(ctx, "http", "a")[0])
 		a.env = append(a.env, envEtcd+"=")
 		a.systemctl("start")

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e
 
 import (
@@ -29,7 +31,7 @@ copy) cp -p "$(echo "$4" | tr : /)" "$(echo "$5" | tr : /)";;
 esac
 `
 
-var _ = Describe("docs/backup.md", Label("cli", "etcd"), func() {
+var _ = Describe("docs/backup.md", func() {
 	It("leads to verified backups, an uploaded copy and metrics", func(ctx SpecContext) {
 		cluster := newOwnCluster(ctx, "http", "a")
 		a := newUnit(cluster[0])

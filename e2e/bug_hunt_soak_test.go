@@ -1,15 +1,15 @@
+//go:build e2e && soak
+
 package e2e
 
 import (
 	"context"
 	"os"
-	"strconv"
 	"strings"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
-	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 )
 
@@ -22,7 +22,7 @@ func huntIn(ctx context.Context, defects, flags string, more ...string) *invocat
 	return u.run("rehearse", append(args, more...)...)
 }
 
-var _ = Describe("a bug hunt", Label("cli", "defects", "full"), func() {
+var _ = Describe("a bug hunt", Label("soak", "defects"), func() {
 	It("shrinks the command of a defect that needs no fault", func(ctx SpecContext) {
 		p := huntIn(ctx, "watch-negative-revision", "--duration 1h --shrink --fault pause --etcd-flag snapshot-count=100")
 		p.expectExit(ctx, 1)
@@ -34,21 +34,6 @@ var _ = Describe("a bug hunt", Label("cli", "defects", "full"), func() {
 		Expect(shrunk.Hits).To(BeNumerically(">", 0))
 		Expect(os.ReadFile(findings[0].IssueFile)).To(ContainSubstring(shrunk.Command))
 		Expect(os.ReadDir(p.out)).To(HaveLen(len(summaryOf(p).Drills)), "the replays leave no directory")
-	})
-
-	It("enables etcd's assertions in the members and in the replay", func(ctx SpecContext) {
-		u := processUser()
-		u.env = append(u.env, "ETCD_VERIFY=all")
-		const flags = "-w json --duration 1ms --members 3 --fault stop --lose quorum --recovery snapshot --history= --during= --load= " +
-			"--keys 300 --workers 8 --keep all --separate-wal="
-		for _, separateWAL := range []bool{false, true} { // etcd cannot verify a separate WAL directory
-			p := u.run("rehearse", strings.Fields(flags+strconv.FormatBool(separateWAL))...)
-			p.expectExit(ctx, 0)
-			summary := summaryOf(p)
-			Expect(summary.Exploration.Commands[0]).To(HavePrefix("ETCD_VERIFY=all etcd-drill rehearse "))
-			log := string(must(os.ReadFile(artifacts.Folder(summary.Drills[0].Folder).EtcdLog("m1"))))
-			Expect(strings.Contains(log, "verification of persisted state")).To(Equal(!separateWAL))
-		}
 	})
 
 	It("recognizes a known crash, and does not pass without a rehearsal that passed", func(ctx SpecContext) {

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e
 
 import (
@@ -27,7 +29,7 @@ import (
 // kubernetesBackup is a snapshot of the one-member etcd cluster of a real Kubernetes 1.36 API server.
 const kubernetesBackup = "../recovery/testdata/kubernetes-1.36-etcd-3.6.16.db"
 
-var _ = Describe("check", Label("cli", "etcd"), func() {
+var _ = Describe("check", func() {
 	var u user
 	var good []byte
 	BeforeEach(func() { u, good = newUser(), must(os.ReadFile(kubernetesBackup)) })

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e
 
 import (
@@ -11,12 +13,12 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/rogpeppe/go-internal/testscript"
-
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
+	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/etcd-drill/etcd-drill/harness/host"
+	"github.com/etcd-drill/etcd-drill/internal/sys/needs"
 )
 
 // Each txtar script in testdata is a shell session. In addition to testscript's built-ins, the scripts can use:
@@ -25,15 +27,15 @@ import (
 //	json                 standard output holds one JSON document and nothing else
 //	[engine]             is true if the suite has a container engine
 //	$BACKUP              is the path of a snapshot
-var _ = Describe("the command line", Label("cli"), func() {
+var _ = Describe("the command line", func() {
 	scripts := must(filepath.Glob("testdata/*.txtar"))
 
 	It("has scripts", func() { Expect(len(scripts)).To(BeNumerically(">=", 6)) })
 
 	labels := map[string]Labels{
-		"clean.txtar": {"smoke", "command:clean"},
-		"help.txtar":  {"smoke", "command:help", "command:version"},
-		"tools.txtar": {"smoke", "command:etcdctl", "command:etcdutl"},
+		"clean.txtar": {"command:clean"},
+		"help.txtar":  {"command:help", "command:version"},
+		"tools.txtar": {"command:etcdctl", "command:etcdutl"},
 	}
 	for _, script := range scripts {
 		It("passes "+filepath.Base(script), labels[filepath.Base(script)], func(SpecContext) { runScript(script) })
@@ -82,10 +84,10 @@ func runScript(script string) {
 	testscript.RunT(scriptT{}, params)
 }
 
-// scriptT lets testscript report to Ginkgo.
+// scriptT lets testscript report to Ginkgo. The scripts skip only if there is no container engine.
 type scriptT struct{}
 
-func (scriptT) Skip(args ...any)                               { Skip(strings.TrimSpace(fmt.Sprint(args...))) }
+func (scriptT) Skip(...any)                                    { needs.Missing(GinkgoT(), "a container engine") }
 func (scriptT) Fatal(args ...any)                              { Fail(fmt.Sprint(args...), 1) }
 func (scriptT) FailNow()                                       { Fail("the script failed; its log is above", 1) }
 func (scriptT) Log(args ...any)                                { GinkgoWriter.Println(args...) }

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e
 
 import (
@@ -19,6 +21,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/drill"
 	"github.com/etcd-drill/etcd-drill/internal/sys/loopback"
+	"github.com/etcd-drill/etcd-drill/internal/sys/needs"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
@@ -139,7 +142,7 @@ func keysAndValues(ctx context.Context, client *clientv3.Client) map[string]stri
 	return pairs
 }
 
-var _ = Describe("docs/cluster-down.md", Label("cli", "etcd"), func() {
+var _ = Describe("docs/cluster-down.md", func() {
 	It("restarts the members, and then replaces one", func(ctx SpecContext) {
 		hosts := startHosts(ctx)
 		failed := hosts[2]
@@ -267,11 +270,11 @@ var _ = Describe("docs/cluster-down.md", Label("cli", "etcd"), func() {
 	})
 })
 
-var _ = Describe("docs/cluster-down.md", Label("kubernetes", "etcd"), func() {
+var _ = Describe("docs/cluster-down.md", Label("kubernetes"), func() {
 	It("copies back a namespace, and overwrites nothing", func(ctx SpecContext) {
 		for _, tool := range []string{os.Getenv(envAPIServer), "kubectl", "jq"} {
 			if _, err := exec.LookPath(tool); err != nil {
-				Skip("needs kubectl, jq and " + envAPIServer)
+				needs.Missing(GinkgoT(), "kubectl, jq and "+envAPIServer)
 			}
 		}
 		const core, apps = "/api/v1/namespaces/shop/", "/apis/apps/v1/namespaces/shop/"

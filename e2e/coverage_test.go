@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e
 
 import (
@@ -40,8 +42,8 @@ var _ = ReportBeforeSuite(func(report Report) {
 	}
 })
 
-var _ = Describe("the labels", Label("smoke"), func() {
-	It("select a spec of every command for make test", func(ctx SpecContext) {
+var _ = Describe("the labels", func() {
+	It("select a spec of every command for CI", func(ctx SpecContext) {
 		completion := processUser().call("__complete", "")
 		completion.expectExit(ctx, 0)
 		commands := submatches(`(?m)^([a-z]+)\t`, completion.Out.Contents())
@@ -49,7 +51,7 @@ var _ = Describe("the labels", Label("smoke"), func() {
 		if runtime.GOOS != "linux" { // its specs imitate systemd
 			commands = slices.DeleteFunc(commands, func(command string) bool { return command == "diagnose" })
 		}
-		Expect(labeled("command", "smoke")).To(ContainElements(commands))
+		Expect(labeled("command", inCI)).To(ContainElements(commands))
 	})
 
 	It("select a spec of every condition of diagnose for CI", func() {
@@ -61,6 +63,6 @@ var _ = Describe("the labels", Label("smoke"), func() {
 			conditions = append(conditions, submatches(`\bCondition = "([^"]+)"`, must(os.ReadFile(path)))...)
 		}
 		Expect(conditions).To(ContainElement("healthy"))
-		Expect(labeled("condition", "!full")).To(ContainElements(conditions))
+		Expect(labeled("condition", inCI)).To(ContainElements(conditions))
 	})
 })

@@ -1,3 +1,5 @@
+//go:build e2e && soak
+
 package e2e
 
 import (

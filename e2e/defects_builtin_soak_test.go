@@ -1,3 +1,5 @@
+//go:build e2e && soak
+
 package e2e
 
 import (
@@ -10,7 +12,7 @@ import (
 )
 
 // No wrapper script can break these promises of docs/developers/backup-tools.md.
-var _ = DescribeTable("an etcd with a defect in its recovery code fails a built-in file", Label("cli", "defects", "full"),
+var _ = DescribeTable("an etcd with a defect in its recovery code fails a built-in file", Label("soak", "defects"),
 	func(ctx SpecContext, name, file, earlierBuilds string, want wantFinding) {
 		u := processUser()
 		u.env = append(u.env, "DEFECT="+name)

@@ -1,3 +1,5 @@
+//go:build e2e && soak
+
 package e2e
 
 import (
@@ -11,7 +13,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verdict"
 )
 
-var _ = Describe("an etcd with a defect in its recovery", Label("cli", "defects", "full"), func() {
+var _ = Describe("an etcd with a defect in its recovery", Label("soak", "defects"), func() {
 	DescribeTable("fails the rehearsal",
 		func(ctx SpecContext, name, flags string, want wantFinding) {
 			u := processUser()

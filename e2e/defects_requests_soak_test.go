@@ -1,3 +1,5 @@
+//go:build e2e && soak
+
 package e2e
 
 import (
@@ -9,17 +11,16 @@ import (
 
 // requestDefects returns the defects that are visible in the response to a single request.
 func requestDefects() []TableEntry {
-	full := Label("full")
 	return []TableEntry{
-		Entry("reads with an order and a limit", full, survivorSnapshot, map[string]wantFinding{"limit-before-order": {verdict.WrongRead, ""}}),
-		Entry("reads in a transaction", full, survivorSnapshot, map[string]wantFinding{
+		Entry("reads with an order and a limit", survivorSnapshot, map[string]wantFinding{"limit-before-order": {verdict.WrongRead, ""}}),
+		Entry("reads in a transaction", survivorSnapshot, map[string]wantFinding{
 			"txn-reads-before-puts": {verdict.WrongRead, "in a transaction"},
 		}),
-		Entry("the More flag of range responses", full, survivorSnapshot, map[string]wantFinding{
+		Entry("the More flag of range responses", survivorSnapshot, map[string]wantFinding{
 			"more-forgotten": {verdict.WrongRead, "more keys"},
 		}),
-		Entry("previous values", full, survivorSnapshot, map[string]wantFinding{"previous-is-new": {verdict.WrongRead, "previous value"}}),
-		Entry("comparisons, puts that keep a lease, and read-only transactions", full, defaultWorkload, map[string]wantFinding{
+		Entry("previous values", survivorSnapshot, map[string]wantFinding{"previous-is-new": {verdict.WrongRead, "previous value"}}),
+		Entry("comparisons, puts that keep a lease, and read-only transactions", defaultWorkload, map[string]wantFinding{
 			"compare-first-key": {verdict.WrongBranch, "all keys"}, "kept-lease-lost": {verdict.WatchWrong, "lease"},
 			"txn-reads-locally": {verdict.Rewound, "linearizable"},
 		}),

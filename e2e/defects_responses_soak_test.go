@@ -1,3 +1,5 @@
+//go:build e2e && soak
+
 package e2e
 
 import (
@@ -8,16 +10,15 @@ import (
 
 // responseDefects returns the defects that violate consistency rules for responses and watch events.
 func responseDefects() []TableEntry {
-	full := Label("full")
 	return []TableEntry{
-		Entry("events that are delivered twice in one response", full, survivorSnapshot, map[string]wantFinding{
+		Entry("events that are delivered twice in one response", survivorSnapshot, map[string]wantFinding{
 			"watch-tells-twice": {verdict.WatchOrder, ""},
 		}),
 		// The next read or write reveals this defect, unless a concurrent write creates the revision first.
-		Entry("responses with a revision that does not exist yet", full, longerWorkload, map[string]wantFinding{
+		Entry("responses with a revision that does not exist yet", longerWorkload, map[string]wantFinding{
 			"answer-revision-ahead": {verdict.Rewound, "a client had already seen revision"},
 		}),
-		Entry("local reads without a quorum", full, survivorSnapshot, map[string]wantFinding{
+		Entry("local reads without a quorum", survivorSnapshot, map[string]wantFinding{
 			"local-read-asks-others": {verdict.Helpless, "serializable"},
 		}),
 	}

@@ -1,3 +1,5 @@
+//go:build e2e && soak
+
 package e2e
 
 import (
@@ -46,7 +48,7 @@ func findingOf(defect string, want wantFinding) OmegaMatcher {
 
 // A drill must detect every defect that a client could observe. Each entry runs one drill on an etcd with the listed defects from
 // testdata/defects.patch. Defects that do not mask each other share a drill.
-var _ = Describe("an etcd with defects", Label("defects"), func() {
+var _ = Describe("an etcd with defects", Label("soak", "defects"), func() {
 	DescribeTable("fails the drill with a finding for each defect",
 		func(ctx SpecContext, change func(*drill.Spec), defects map[string]wantFinding) {
 			report := drillWithDefects(ctx, change, slices.Sorted(maps.Keys(defects)))
@@ -60,7 +62,7 @@ var _ = Describe("an etcd with defects", Label("defects"), func() {
 		defectEntries(), requestDefects(), responseDefects(), stateDefects(), upstreamDefects(),
 	)
 
-	DescribeTable("fails a backup check if the restore loses part of the backup", Label("full"),
+	DescribeTable("fails a backup check if the restore loses part of the backup",
 		func(ctx SpecContext, name string, want wantFinding) {
 			broken := etcdWithDefects(ctx)
 			cluster := startCluster(ctx, drill.Spec{Members: 1, Auth: true})
@@ -83,21 +85,20 @@ var _ = Describe("an etcd with defects", Label("defects"), func() {
 		Entry("users", "restore-loses-authUsers", wantFinding{verdict.Missing, "root"}),
 	)
 
-	It("passes the drill when all defects are disabled", Label("full"), func(ctx SpecContext) {
+	It("passes the drill when all defects are disabled", func(ctx SpecContext) {
 		report := drillWithDefects(ctx, survivorSnapshot, nil)
 		Expect(report.Verdict.Outcome).To(Equal(verdict.Intact), "%+v", report.Verdict.Findings)
 	})
 })
 
-// defectEntries returns the general defects. Entries without the label full run in CI.
+// defectEntries returns the general defects.
 func defectEntries() []TableEntry {
-	full := Label("full")
 	return []TableEntry{
 		Entry("clients before the disaster", survivorSnapshot, map[string]wantFinding{
 			"watch-torn": {verdict.WatchGap, ""}, "compare-ignored": {verdict.WrongBranch, ""}, "delete-leaves-one": {verdict.KeysLeft, ""},
 			"read-old-data": {verdict.StaleRead, ""},
 		}),
-		Entry("the snapshot", full, earlySnapshot, map[string]wantFinding{
+		Entry("the snapshot", earlySnapshot, map[string]wantFinding{
 			"watch-wrong-value":   {verdict.WatchWrong, ""},
 			"hash-without-values": {verdict.WrongHash, "HashKV"},
 		}),
@@ -106,58 +107,58 @@ func defectEntries() []TableEntry {
 			"other-version":       {verdict.WrongVersion, "3.6.0"}, "deleted-key-returns": {verdict.Undeleted, ""},
 			"restore-loses-lease": {verdict.Missing, "lease"},
 		}),
-		Entry("a member that exits", full, survivorSnapshot, map[string]wantFinding{"member-ends": {verdict.Ended, "unexpected entry"}}),
+		Entry("a member that exits", survivorSnapshot, map[string]wantFinding{"member-ends": {verdict.Ended, "unexpected entry"}}),
 
-		Entry("watches that resume", full, survivorSnapshot, map[string]wantFinding{
+		Entry("watches that resume", survivorSnapshot, map[string]wantFinding{
 			"watch-resume-gap": {verdict.WatchGap, ""}, "watch-wrong-previous": {verdict.WatchWrong, "previous value"},
 		}),
-		Entry("watches that repeat events", full, survivorSnapshot, map[string]wantFinding{"watch-resume-repeats": {verdict.WatchOrder, ""}}),
-		Entry("watches that stop delivering events", full, survivorSnapshot, map[string]wantFinding{
+		Entry("watches that repeat events", survivorSnapshot, map[string]wantFinding{"watch-resume-repeats": {verdict.WatchOrder, ""}}),
+		Entry("watches that stop delivering events", survivorSnapshot, map[string]wantFinding{
 			"watch-silent": {verdict.WatchGap, "missed"},
 		}),
-		Entry("watches of restored members", full, survivorSnapshot, map[string]wantFinding{
+		Entry("watches of restored members", survivorSnapshot, map[string]wantFinding{
 			"watch-silent-after-restart": {verdict.WatchGap, "missed"},
 		}),
-		Entry("reads", full, survivorSnapshot, map[string]wantFinding{
+		Entry("reads", survivorSnapshot, map[string]wantFinding{
 			"range-lacks-last": {verdict.Missing, ""}, "version-stuck": {verdict.Changed, ""}, "old-revision-ignored": {verdict.WrongRead, ""},
 		}),
-		Entry("revisions", full, survivorSnapshot, map[string]wantFinding{"answer-revision-old": {verdict.Diverged, "at revision"}}),
-		Entry("creation revisions", full, survivorSnapshot, map[string]wantFinding{"creation-forgotten": {verdict.WrongRead, "create revision"}}),
-		Entry("leases that never expire", full, survivorSnapshot, map[string]wantFinding{
+		Entry("revisions", survivorSnapshot, map[string]wantFinding{"answer-revision-old": {verdict.Diverged, "at revision"}}),
+		Entry("creation revisions", survivorSnapshot, map[string]wantFinding{"creation-forgotten": {verdict.WrongRead, "create revision"}}),
+		Entry("leases that never expire", survivorSnapshot, map[string]wantFinding{
 			"lease-never-ends": {verdict.LeaseLate, "should have expired"},
 		}),
-		Entry("leases that expire too early", full, longerWorkload, map[string]wantFinding{
+		Entry("leases that expire too early", longerWorkload, map[string]wantFinding{
 			"lease-ends-early": {verdict.LeaseEarly, "too early"},
 		}),
-		Entry("leases that are shortened by a restart", full, survivorSnapshot, map[string]wantFinding{
+		Entry("leases that are shortened by a restart", survivorSnapshot, map[string]wantFinding{
 			"lease-time-lost": {verdict.Changed, "has TTL"},
 		}),
-		Entry("leases that are kept alive", full, survivorSnapshot, map[string]wantFinding{
+		Entry("leases that are kept alive", survivorSnapshot, map[string]wantFinding{
 			"keepalive-ignored": {verdict.LeaseEarly, "kept alive"},
 		}),
-		Entry("leases that leave their keys behind", full, survivorSnapshot, map[string]wantFinding{
+		Entry("leases that leave their keys behind", survivorSnapshot, map[string]wantFinding{
 			"lease-end-keeps-keys": {verdict.KeysLeft, "lease"},
 		}),
-		Entry("leases that expire on only some members", full, restartAll, map[string]wantFinding{"lease-end-differs": {verdict.Diverged, ""}}),
-		Entry("a compaction before a restart", full, survivorSnapshot, map[string]wantFinding{"compaction-forgotten": {verdict.Uncompacted, ""}}),
-		Entry("old members in the member list", full, survivorSnapshot, map[string]wantFinding{
+		Entry("leases that expire on only some members", restartAll, map[string]wantFinding{"lease-end-differs": {verdict.Diverged, ""}}),
+		Entry("a compaction before a restart", survivorSnapshot, map[string]wantFinding{"compaction-forgotten": {verdict.Uncompacted, ""}}),
+		Entry("old members in the member list", survivorSnapshot, map[string]wantFinding{
 			"restore-keeps-members": {verdict.Stray, "member list"},
 		}),
-		Entry("a member that is added too early", full, replaceMinority, map[string]wantFinding{"add-without-quorum": {verdict.UnsafeAdd, ""}}),
-		Entry("a revision that is bumped too far", full, bumpRevision, map[string]wantFinding{"bump-differs": {verdict.Diverged, ""}}),
-		Entry("a bumped revision without a compaction", full, bumpRevision, map[string]wantFinding{
+		Entry("a member that is added too early", replaceMinority, map[string]wantFinding{"add-without-quorum": {verdict.UnsafeAdd, ""}}),
+		Entry("a revision that is bumped too far", bumpRevision, map[string]wantFinding{"bump-differs": {verdict.Diverged, ""}}),
+		Entry("a bumped revision without a compaction", bumpRevision, map[string]wantFinding{
 			"bump-without-compaction": {verdict.Uncompacted, ""},
 		}),
-		Entry("a write that is applied twice", full, survivorSnapshot, map[string]wantFinding{"write-applied-twice": {verdict.Diverged, ""}}),
-		Entry("permissions", full, withUsers, map[string]wantFinding{"permission-ignored": {verdict.Unprotected, "roles allows"}}),
-		Entry("passwords", full, withUsers, map[string]wantFinding{"password-ignored": {verdict.Unprotected, "wrong password"}}),
-		Entry("authentication that is disabled after a restart", full, withUsers, map[string]wantFinding{
+		Entry("a write that is applied twice", survivorSnapshot, map[string]wantFinding{"write-applied-twice": {verdict.Diverged, ""}}),
+		Entry("permissions", withUsers, map[string]wantFinding{"permission-ignored": {verdict.Unprotected, "roles allows"}}),
+		Entry("passwords", withUsers, map[string]wantFinding{"password-ignored": {verdict.Unprotected, "wrong password"}}),
+		Entry("authentication that is disabled after a restart", withUsers, map[string]wantFinding{
 			"auth-off-after-restart": {verdict.Changed, ""},
 		}),
-		Entry("members that write no WAL", full, survivorSnapshot, map[string]wantFinding{
+		Entry("members that write no WAL", survivorSnapshot, map[string]wantFinding{
 			"no-log-after-restart": {verdict.Lost, readiness.ErrLostWAL.Error()},
 		}),
-		Entry("a WAL that is not synced", full, losePower, map[string]wantFinding{
+		Entry("a WAL that is not synced", losePower, map[string]wantFinding{
 			"log-not-synced": {verdict.Lost, readiness.ErrLostWAL.Error()},
 		}),
 	}
@@ -198,9 +199,7 @@ func drillWithDefects(ctx context.Context, change func(*drill.Spec), defects []s
 	defer runtime.Close() //nolint:errcheck // the process runtime holds no resources
 	spec := smallSpec(faults.Quorum, recovery.SavedSnapshot, drill.After)
 	change(&spec)
-	if reason := must(faults.Parse(spec.Fault, spec.Lose)).Traits().Unable(must(runtime.Abilities(ctx))); reason != nil {
-		Skip(reason.Error())
-	}
+	require("the fault "+spec.Fault, must(faults.Parse(spec.Fault, spec.Lose)).Traits().Unable(must(runtime.Abilities(ctx))))
 	report, _ := drill.Rehearse(ctx, spec, drill.Options{
 		Runtime: runtime, Worker: worker(), Folder: tempPath("drill"), StateDir: tempPath("state"), RunID: harness.NewRunID(),
 		Keep: drill.KeepNone,

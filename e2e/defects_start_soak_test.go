@@ -1,3 +1,5 @@
+//go:build e2e && soak
+
 package e2e
 
 import (
@@ -9,7 +11,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verdict"
 )
 
-var _ = Describe("an etcd with a defect that needs a torn WAL or many keys at a start", Label("cli", "defects", "full"), func() {
+var _ = Describe("an etcd with a defect that needs a torn WAL or many keys at a start", Label("soak", "defects"), func() {
 	DescribeTable("fails the built-in suite", func(ctx SpecContext, name string, want wantFinding) {
 		u := processUser()
 		u.env = append(u.env, "DEFECT="+name)

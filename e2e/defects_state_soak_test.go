@@ -1,3 +1,5 @@
+//go:build e2e && soak
+
 package e2e
 
 import (
@@ -9,15 +11,14 @@ import (
 
 // stateDefects returns the defects that affect state created before a disaster and used after it.
 func stateDefects() []TableEntry {
-	full := Label("full")
 	return []TableEntry{
-		Entry("leases that are older than the leader", full, survivorSnapshot, map[string]wantFinding{
+		Entry("leases that are older than the leader", survivorSnapshot, map[string]wantFinding{
 			"lease-forgotten-by-leader": {verdict.LeaseLate, "/use/held/"},
 		}),
-		Entry("permissions after a restart", full, withUsers, map[string]wantFinding{"roles-not-loaded": {verdict.Denied, "roles allow it"}}),
-		Entry("a defragmentation of many records", full, largeWorkload, map[string]wantFinding{"defrag-loses-records": {verdict.Missing, ""}}),
-		Entry("an alarm that was disarmed", full, survivorSnapshot, map[string]wantFinding{"disarmed-alarm-returns": {verdict.Dead, "alarm"}}),
-		Entry("a password that was changed", full, withUsers, map[string]wantFinding{
+		Entry("permissions after a restart", withUsers, map[string]wantFinding{"roles-not-loaded": {verdict.Denied, "roles allow it"}}),
+		Entry("a defragmentation of many records", largeWorkload, map[string]wantFinding{"defrag-loses-records": {verdict.Missing, ""}}),
+		Entry("an alarm that was disarmed", survivorSnapshot, map[string]wantFinding{"disarmed-alarm-returns": {verdict.Dead, "alarm"}}),
+		Entry("a password that was changed", withUsers, map[string]wantFinding{
 			"password-not-changed": {verdict.Unprotected, "previous password"},
 		}),
 	}

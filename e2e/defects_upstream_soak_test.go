@@ -1,3 +1,5 @@
+//go:build e2e && soak
+
 package e2e
 
 import (
@@ -12,23 +14,22 @@ import (
 // upstreamDefects returns the defects that re-create bugs from etcd's changelog, or that only a misbehaving client can observe. The
 // track record lists the upstream fixes.
 func upstreamDefects() []TableEntry {
-	full := Label("full")
 	return []TableEntry{
-		Entry("a stalled leader", full, hangLeader, map[string]wantFinding{"old-leader-revokes": {verdict.LeaseEarly, "revoked"}}),
-		Entry("a defragmentation on a full disk", full, defragmentFullDisks, map[string]wantFinding{
+		Entry("a stalled leader", hangLeader, map[string]wantFinding{"old-leader-revokes": {verdict.LeaseEarly, "revoked"}}),
+		Entry("a defragmentation on a full disk", defragmentFullDisks, map[string]wantFinding{
 			"failed-defrag": {verdict.Ended, "nil pointer dereference"},
 		}),
-		Entry("a transaction that only one member rejects", full, survivorSnapshot, map[string]wantFinding{
+		Entry("a transaction that only one member rejects", survivorSnapshot, map[string]wantFinding{
 			"txn-get-unchecked": {verdict.AcceptedInvalid, "applied a transaction"},
 		}),
-		Entry("idle watches", full, survivorSnapshot, map[string]wantFinding{"progress-stuck": {verdict.WatchGap, "progress notification"}}),
-		Entry("a promotion that is replayed", full, promoteAndRestart, map[string]wantFinding{
+		Entry("idle watches", survivorSnapshot, map[string]wantFinding{"progress-stuck": {verdict.WatchGap, "progress notification"}}),
+		Entry("a promotion that is replayed", promoteAndRestart, map[string]wantFinding{
 			"replayed-promotion": {verdict.Ended, "nil pointer dereference"},
 		}),
-		Entry("a survivor that was killed while idle", full, forceKilledSurvivor, map[string]wantFinding{
+		Entry("a survivor that was killed while idle", forceKilledSurvivor, map[string]wantFinding{
 			"force-from-old-commit": {verdict.Stray, "force-new-cluster"},
 		}),
-		Entry("invalid, slow and future watches", full, survivorSnapshot, map[string]wantFinding{
+		Entry("invalid, slow and future watches", survivorSnapshot, map[string]wantFinding{
 			"watch-negative-revision": {verdict.AcceptedInvalid, "negative revision"},
 			"rejection-cancels-watch": {verdict.WatchWrong, "another watch"},
 			"slow-watch-not-canceled": {verdict.WatchGap, "slow watch"},
@@ -36,13 +37,13 @@ func upstreamDefects() []TableEntry {
 			"future-watch-progress":   {verdict.WatchOrder, "future revision"},
 			"negative-lease-lost":     {verdict.Missing, "lease"},
 		}),
-		Entry("a nested put during an alarm", full, survivorSnapshot, map[string]wantFinding{
+		Entry("a nested put during an alarm", survivorSnapshot, map[string]wantFinding{
 			"nested-put-is-free": {verdict.AcceptedInvalid, "NOSPACE"},
 		}),
-		Entry("permissions in nested transactions", full, withUsers, map[string]wantFinding{
+		Entry("permissions in nested transactions", withUsers, map[string]wantFinding{
 			"nested-txn-permitted": {verdict.Unprotected, "transaction"},
 		}),
-		Entry("permissions for open-ended watches", full, withUsers, map[string]wantFinding{
+		Entry("permissions for open-ended watches", withUsers, map[string]wantFinding{
 			"open-watch-permitted": {verdict.Unprotected, "watch"},
 		}),
 	}

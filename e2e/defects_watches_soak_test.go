@@ -1,3 +1,5 @@
+//go:build e2e && soak
+
 package e2e
 
 import (
@@ -9,7 +11,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verdict"
 )
 
-var _ = Describe("an etcd with a defect that needs an open watch during a Raft snapshot", Label("cli", "defects", "full"), func() {
+var _ = Describe("an etcd with a defect that needs an open watch during a Raft snapshot", Label("soak", "defects"), func() {
 	It("fails the built-in suite", func(ctx SpecContext) {
 		const name = "snapshot-starts-watches"
 		want := wantFinding{verdict.WatchOrder, "future revision"}

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e
 
 import (
@@ -11,9 +13,10 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/ops/datadir"
 	"github.com/etcd-drill/etcd-drill/internal/ops/diagnose"
+	"github.com/etcd-drill/etcd-drill/internal/sys/needs"
 )
 
-var _ = Describe("diagnose", Label("cli", "etcd"), func() {
+var _ = Describe("diagnose", func() {
 	It("has no verdict on a wiped host whose settings list no other member", Label("condition:unknown"), func(ctx SpecContext) {
 		o := startOutage(ctx, newOwnCluster(ctx, "http", "a"))
 		o.hosts[0].crash(ctx)
@@ -101,7 +104,7 @@ var _ = Describe("diagnose", Label("cli", "etcd"), func() {
 		Expect(d.Members).To(HaveExactElements(HaveField("State", diagnose.Stopped), HaveField("State", diagnose.NoQuorum)))
 	})
 
-	It("replaces a wiped member of which only the directory is known", Label("full"), func(ctx SpecContext) {
+	It("replaces a wiped member of which only the directory is known", Label("nightly"), func(ctx SpecContext) {
 		o := startOutage(ctx, newOwnCluster(ctx, "http", "a", "b", "c"))
 		a := o.hosts[0]
 		a.crash(ctx)
@@ -128,16 +131,14 @@ var _ = Describe("diagnose", Label("cli", "etcd"), func() {
 
 	It("recovers a Docker volume as the manual says", func(ctx SpecContext) {
 		requireEngine()
-		if os.Geteuid() != 0 {
-			Skip("only root can read a Docker volume")
-		}
+		needs.Root(GinkgoT())
 		a := newOwnCluster(ctx, "http", "a")[0]
 		sh := a.shell()
 		volume := "etcd-drill-" + harness.NewRunID()
 		a.dataDir = strings.TrimSpace(must(sh.run(ctx, "docker volume inspect -f '{{.Mountpoint}}' $(docker volume create "+volume+")")))
 		DeferCleanup(func(ctx SpecContext) { must(sh.run(ctx, "docker volume rm "+volume)) })
 		if _, err := os.Stat(a.dataDir); err != nil {
-			Skip("the container engine keeps its volumes on a different host")
+			needs.Missing(GinkgoT(), "a container engine that keeps its volumes on this host")
 		}
 		a.start()
 		a.write(ctx, "kept")

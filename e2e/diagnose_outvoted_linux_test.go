@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e
 
 import (
@@ -93,8 +95,7 @@ func (g *generated) outvote(ctx context.Context) {
 	}
 }
 
-var _ = Describe("diagnose after a majority has restarted empty", Label("cli", "etcd"), func() {
-	full := Label("full")
+var _ = Describe("diagnose after a majority has restarted empty", func() {
 	DescribeTable("keeps the keys of the survivor", func(ctx SpecContext, v outvoting) {
 		g := v.plan(young).start(ctx, rand.New(rand.NewPCG(1, 0)))
 		g.injectFaults(ctx)
@@ -104,11 +105,11 @@ var _ = Describe("diagnose after a majority has restarted empty", Label("cli", "
 		g.expectSeparateWritesNamed()
 	},
 		Entry("that is stopped, and at a lower revision", outvoting{Fate: kill, Writes: 100}),
-		Entry("that has joined them", full, outvoting{Fate: restartAsLeader, Writes: 5}),
-		Entry("that shares their newer keys", full, outvoting{Survivor: 2, Fate: restartAsLeader, Writes: 100, Compacts: true}),
-		Entry("that they leave hanging", full, outvoting{Fate: restartAsFollower, Writes: 5}),
-		Entry("whose revision they have compacted", full, outvoting{Fate: kill, Writes: 100, Compacts: true}),
-		Entry("that has only its WAL", full, outvoting{Fate: ruinDatabase, Writes: 100}),
-		Entry("that runs with other IDs", full, outvoting{Fate: restartAsFollower, HasOtherIDs: true, Writes: 100}),
+		Entry("that has joined them", Label("nightly"), outvoting{Fate: restartAsLeader, Writes: 5}),
+		Entry("that shares their newer keys", Label("nightly"), outvoting{Survivor: 2, Fate: restartAsLeader, Writes: 100, Compacts: true}),
+		Entry("that they leave hanging", Label("nightly"), outvoting{Fate: restartAsFollower, Writes: 5}),
+		Entry("whose revision they have compacted", Label("nightly"), outvoting{Fate: kill, Writes: 100, Compacts: true}),
+		Entry("that has only its WAL", Label("nightly"), outvoting{Fate: ruinDatabase, Writes: 100}),
+		Entry("that runs with other IDs", Label("nightly"), outvoting{Fate: restartAsFollower, HasOtherIDs: true, Writes: 100}),
 	)
 })

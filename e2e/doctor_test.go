@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e
 
 import (
@@ -12,8 +14,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/ops/doctor"
 )
 
-var _ = Describe("doctor", Label("cli"), func() {
-	It("accepts the suite's runtime, and leaves nothing behind", Label("smoke", "command:doctor"), func(ctx SpecContext) {
+var _ = Describe("doctor", func() {
+	It("accepts the suite's runtime, and leaves nothing behind", Label("command:doctor"), func(ctx SpecContext) {
 		u := newUser()
 		found := u.runDoctor(ctx, 0)
 		Expect(found.CanRun).To(BeTrue())

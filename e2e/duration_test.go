@@ -1,15 +1,19 @@
+//go:build e2e
+
 package e2e
 
 import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 	"github.com/onsi/gomega/gbytes"
 
+	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 )
 
@@ -24,7 +28,7 @@ func summaryOf(p *invocation) (summary report.Summary) {
 	return summary
 }
 
-var _ = Describe("rehearse --duration", Label("cli", "etcd"), func() {
+var _ = Describe("rehearse --duration", func() {
 	It("finishes the running rehearsal, reports the coverage and keeps only the result", func(ctx SpecContext) {
 		p := processUser().run("rehearse", shortRehearsal("--duration", "1ms", "--members", "1", "--keys", "300")...)
 		p.expectExit(ctx, 0)
@@ -35,7 +39,7 @@ var _ = Describe("rehearse --duration", Label("cli", "etcd"), func() {
 		Expect(os.ReadDir(filepath.Join(p.out, "1"))).To(ConsistOf(HaveField("Name()", "report.json")))
 	})
 
-	It("groups equal failures with --keep-going", Label("full"), func(ctx SpecContext) {
+	It("groups equal failures with --keep-going", Label("nightly"), func(ctx SpecContext) {
 		flags := shortRehearsal("--duration", "1h", "--members", "1", "--keys", "300", "--rto", "1ms", "--keep-going")
 		p := processUser().run("rehearse", flags...)
 		Eventually(ctx, p.Err).Should(gbytes.Say("rehearsal 3: "))
@@ -44,7 +48,7 @@ var _ = Describe("rehearse --duration", Label("cli", "etcd"), func() {
 		Expect(summaryOf(p).Exploration.Findings).To(ConsistOf(HaveField("Rehearsals", ContainElements(1, 2))))
 	})
 
-	It("fails at the deadline if a rehearsal has failed with --keep-going", Label("full"), func(ctx SpecContext) {
+	It("fails at the deadline if a rehearsal has failed with --keep-going", Label("nightly"), func(ctx SpecContext) {
 		flags := shortRehearsal("--duration", "1ms", "--members", "1", "--keys", "300", "--rto", "1ms", "--keep-going")
 		p := processUser().run("rehearse", flags...)
 		p.expectExit(ctx, 1)
@@ -64,19 +68,34 @@ var _ = Describe("rehearse --duration", Label("cli", "etcd"), func() {
 		Expect(replay.report().Title).To(Equal(summary.Drills[0].Title))
 		Expect(replay.report().Seed).To(Equal(summary.Drills[0].Seed))
 	})
+
+	It("enables etcd's assertions in the members and in the replay", Label("nightly"), func(ctx SpecContext) {
+		u := processUser()
+		u.env = append(u.env, "ETCD_VERIFY=all")
+		const flags = "-w json --duration 1ms --members 3 --fault stop --lose quorum --recovery snapshot --history= --during= --load= " +
+			"--keys 300 --workers 8 --keep all --separate-wal="
+		for _, separateWAL := range []bool{false, true} { // etcd cannot verify a separate WAL directory
+			p := u.run("rehearse", strings.Fields(flags+strconv.FormatBool(separateWAL))...)
+			p.expectExit(ctx, 0)
+			summary := summaryOf(p)
+			Expect(summary.Exploration.Commands[0]).To(HavePrefix("ETCD_VERIFY=all etcd-drill rehearse "))
+			log := string(must(os.ReadFile(artifacts.Folder(summary.Drills[0].Folder).EtcdLog("m1"))))
+			Expect(strings.Contains(log, "verification of persisted state")).To(Equal(!separateWAL))
+		}
+	})
 })
 
-var _ = It("fences a removed member that has a certificate for its old address", Label("cli", "etcd", "full"), func(ctx SpecContext) {
+var _ = It("fences a removed member that has a certificate for its old address", Label("nightly"), func(ctx SpecContext) {
 	newUser().run("rehearse", strings.Fields("--tls --recovery replace --keys 100 --workers 4")...).expectExit(ctx, 0)
 })
 
-var _ = DescribeTable("rehearse --history passes", Label("cli", "etcd"),
+var _ = DescribeTable("rehearse --history passes",
 	func(ctx SpecContext, flags string) {
 		p := processUser().run("rehearse", strings.Fields("--keys 300 --workers 8 "+flags)...)
 		p.expectExit(ctx, 0)
 		p.expectNothingLeft(ctx)
 	},
-	Entry("with every episode and a forced new cluster", Label("full"),
+	Entry("with every episode and a forced new cluster", Label("nightly"),
 		"--history alarms,users,downgrade,promote,replace,learner,restart --auth --recovery force-new-cluster --survivors kill --load idle"),
 	Entry("with one member", "--members 1 --history alarms,users,promote,restart --lose all --recovery restart"),
 )

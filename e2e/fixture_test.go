@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e
 
 import (
@@ -14,6 +16,7 @@ import (
 	. "github.com/onsi/gomega"
 
 	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/sys/needs"
 )
 
 const fixtureModule = "github.com/etcd-drill/etcd-drill/fixture"
@@ -77,7 +80,7 @@ func goBlock(page, text string) []byte {
 	return nil
 }
 
-var _ = Describe("the fixture module", Label("etcd"), func() {
+var _ = Describe("the fixture module", func() {
 	Context("in a module with etcd client 3.5.5", Ordered, ContinueOnFailure, func() {
 		var tests string
 		var before, after []string // the Go version, and all module versions
@@ -142,7 +145,7 @@ func runPytest(ctx context.Context, code int, args ...string) testRun {
 	GinkgoHelper()
 	const python = "/usr/bin/python3" // a different python3 on the PATH does not see the distribution's packages
 	if exec.CommandContext(ctx, python, "-c", "import etcd3, pytest").Run() != nil {
-		Skip("needs the packages python3-etcd3 and python3-pytest") // .ci/run does not accept this
+		needs.Missing(GinkgoT(), "the packages python3-etcd3 and python3-pytest")
 	}
 	dir := tempPath("pytest")
 	Expect(os.CopyFS(dir, os.DirFS("../docs/examples/pytest"))).To(Succeed())
@@ -160,7 +163,7 @@ func (r testRun) expectPytestResult(test string, want report.Result) {
 	Expect(stored.Result()).To(Equal(want), test)
 }
 
-var _ = Describe("the pytest example", Label("etcd"), func() {
+var _ = Describe("the pytest example", func() {
 	It("passes its test, explains a failed one, and survives a skip and a fork", func(ctx SpecContext) {
 		run := runPytest(ctx, 1, "-k", "not test_rare")
 		for _, want := range []string{
@@ -174,7 +177,7 @@ var _ = Describe("the pytest example", Label("etcd"), func() {
 		run.expectPytestResult("test_fork", report.Passed)
 	})
 
-	It("cleans up after an expected failure, errors and an interrupt", Label("full"), func(ctx SpecContext) {
+	It("cleans up after an expected failure, errors and an interrupt", Label("nightly"), func(ctx SpecContext) {
 		run := runPytest(ctx, 2, "-k", "test_rare")
 		for _, want := range []string{
 			`ERROR \S*test_locked_out`, `has enabled authentication`, `ERROR \S*test_other_fixture`, `KeyboardInterrupt`,

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e
 
 import (
@@ -21,7 +23,7 @@ import (
 // outageAnnouncement is the start of the message that tells the players to begin the recovery.
 const outageAnnouncement = "Outage:"
 
-var _ = Describe("gameday", Label("cli", "etcd"), func() {
+var _ = Describe("gameday", func() {
 	// In each entry, typed returns the commands that the players type, wantLog matches commands.log, and maxLost is the number of
 	// acknowledged writes that the recovery may lose.
 	DescribeTable("measures the players' recovery time and records their commands", func(
@@ -58,16 +60,16 @@ var _ = Describe("gameday", Label("cli", "etcd"), func() {
 		late.expectExit(ctx, 2)
 		Expect(string(late.Err.Contents())).To(ContainSubstring("no game"))
 	},
-		Entry("a script", Label("smoke", "command:gameday"), "kill", func(context.Context, user) string {
+		Entry("a script", Label("command:gameday"), "kill", func(context.Context, user) string {
 			return absolute(filepath.Join(runbooks, "restore.sh")) + "\n"
 		}, ContainSubstring("restore.sh"), int64(math.MaxInt64)),
-		Entry("the hints, which restart members that have their data", Label("full"), "kill", followHints,
+		Entry("the hints, which restart members that have their data", Label("nightly"), "kill", followHints,
 			And(ContainSubstring("--data-dir"), Not(ContainSubstring("restore"))), int64(0)),
-		Entry("the hints, which lose only writes that the survivor had not received", Label("full"), "wipe", followHints,
+		Entry("the hints, which lose only writes that the survivor had not received", Label("nightly"), "wipe", followHints,
 			MatchRegexp(`(?s)replay.*restore`), int64(100)),
 	)
 
-	It("fails players who lose more than the target, and says that the loss was avoidable", Label("full"), func(ctx SpecContext) {
+	It("fails players who lose more than the target, and says that the loss was avoidable", Label("nightly"), func(ctx SpecContext) {
 		u := processUser()
 		stdin, enter := io.Pipe()
 		u.stdin = stdin
@@ -83,7 +85,7 @@ var _ = Describe("gameday", Label("cli", "etcd"), func() {
 		Expect(string(game.Out.Contents())).To(And(ContainSubstring("avoidable"), ContainSubstring("snapshot save")))
 	})
 
-	It("reports only what it observed of a restore from the players' own snapshot", Label("full"), func(ctx SpecContext) {
+	It("reports only what it observed of a restore from the players' own snapshot", Label("nightly"), func(ctx SpecContext) {
 		u := processUser()
 		stdin, enter := io.Pipe()
 		u.stdin = stdin
@@ -139,7 +141,7 @@ func followHints(ctx context.Context, u user) string {
 	return firstCommand + "\netcdctl --endpoints $DRILL_m1_CLIENT_URL --dial-timeout 1s endpoint status\n" + commands
 }
 
-var _ = Describe("check --restored", Label("cli", "etcd"), func() {
+var _ = Describe("check --restored", func() {
 	It("compares an externally restored cluster without changing it", func(ctx SpecContext) {
 		old := startCluster(ctx, drill.Spec{Members: 3})
 		old.put(ctx, map[string]string{"/a": "1", "/b": "2"})
@@ -191,12 +193,12 @@ var _ = Describe("check --restored", Label("cli", "etcd"), func() {
 			p.expectExit(ctx, code)
 		},
 		Entry("older: data is missing", uint64(0), false, 1),
-		Entry("older, with a bumped revision", Label("full"), uint64(1_000_000), false, 1),
-		Entry("newer: it contains all data of the given backup", Label("full"), uint64(0), true, 0),
-		Entry("newer, with a bumped revision", Label("full"), uint64(1_000_000), true, 1),
+		Entry("older, with a bumped revision", Label("nightly"), uint64(1_000_000), false, 1),
+		Entry("newer: it contains all data of the given backup", Label("nightly"), uint64(0), true, 0),
+		Entry("newer, with a bumped revision", Label("nightly"), uint64(1_000_000), true, 1),
 	)
 
-	It("counts the unchanged keys of a cluster that was compacted since the restore", Label("full"), func(ctx SpecContext) {
+	It("counts the unchanged keys of a cluster that was compacted since the restore", Label("nightly"), func(ctx SpecContext) {
 		old := startCluster(ctx, drill.Spec{Members: 1})
 		old.put(ctx, map[string]string{"/a": "1", "/b": "2", "/c": "3"})
 		backup := old.snapshot(ctx)
@@ -210,7 +212,7 @@ var _ = Describe("check --restored", Label("cli", "etcd"), func() {
 		Expect(string(p.Out.Contents())).To(ContainSubstring("2 of 3 unchanged, 0 changed, 1 missing"))
 	})
 
-	It("passes a cluster that was compacted at the restored revision", Label("full"), func(ctx SpecContext) {
+	It("passes a cluster that was compacted at the restored revision", Label("nightly"), func(ctx SpecContext) {
 		old := startCluster(ctx, drill.Spec{Members: 1})
 		old.put(ctx, map[string]string{"/a": "1", "/b": "2"})
 		old.put(ctx, map[string]string{"/a": "3"})
@@ -227,7 +229,7 @@ var _ = Describe("check --restored", Label("cli", "etcd"), func() {
 		p.expectExit(ctx, 0)
 	})
 
-	It("has no verdict on the cluster that the backup was saved from", Label("full"), func(ctx SpecContext) {
+	It("has no verdict on the cluster that the backup was saved from", Label("nightly"), func(ctx SpecContext) {
 		cluster := startCluster(ctx, drill.Spec{Members: 1})
 		cluster.put(ctx, map[string]string{"/a": "1", "/b": "2"})
 		url := cluster.endpoints(ctx)[0]

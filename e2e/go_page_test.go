@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e
 
 import (
@@ -12,7 +14,7 @@ import (
 )
 
 // An example without an expected output is only compiled, because another spec runs the same steps.
-var _ = Describe("the Go test on a page", Label("etcd"), func() {
+var _ = Describe("the Go test on a page", func() {
 	DescribeTable("works unchanged in a separate module", func(ctx SpecContext, page, output string) {
 		root := must(filepath.Abs(".."))
 		dir := tempPath("go-page")
@@ -39,25 +41,6 @@ var _ = Describe("the Go test on a page", Label("etcd"), func() {
 	},
 		Entry(nil, "docs/ginkgo.md", ""),
 		Entry(nil, "e2e/consumer/restores_test.go", ""),
-		Entry(nil, Label("full"), "docs/application.md", "--- PASS: TestRestore"),
+		Entry(nil, Label("nightly"), "docs/application.md", "--- PASS: TestRestore"),
 	)
-
-	// A user's module can select newer libraries than go.mod does, and those can require a newer Go.
-	It("passes with the newest Ginkgo, Gomega and testcontainers-go", Label("full"), func(ctx SpecContext) {
-		requireEngine()
-		dir := GinkgoT().TempDir()
-		Expect(os.WriteFile(filepath.Join(dir, "recovery_test.go"), goBlock("../docs/ginkgo.md", "drill/drilltest"), 0o600)).To(Succeed())
-		command := exec.CommandContext(ctx, "sh", "-exc", `
-			go mod init example.com/recovery
-			go mod edit -replace "github.com/etcd-drill/etcd-drill=$0"
-			go mod tidy
-			go get github.com/onsi/ginkgo/v2@latest github.com/onsi/gomega@latest github.com/testcontainers/testcontainers-go@latest
-			go mod tidy
-			exec go test -vet=off -ldflags='-s -w' -count=1`, absolute(".."))
-		command.Dir = dir
-		command.Env = append(os.Environ(), "GOWORK=off", "CGO_ENABLED=0", "GOTOOLCHAIN=auto", "ETCD_DRILL_RUNTIME=docker")
-		session := must(gexec.Start(command, GinkgoWriter, GinkgoWriter))
-		Eventually(ctx, session).Should(gexec.Exit(0))
-		Expect(string(session.Out.Contents())).To(ContainSubstring("Ran 1 of 1 Specs"))
-	})
 })

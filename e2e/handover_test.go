@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e
 
 import (
@@ -93,8 +95,7 @@ func handovers() map[string]handover {
 }
 
 // Every feature runs with a proxy in the environment, which must not receive any request.
-var _ = Describe("another program reaches the cluster", Label("cli", "etcd"), func() {
-	inCI := map[string]bool{"check --verify, docker, TLS": true, "check --kubernetes, docker, TLS": true, "check --verify, process": true}
+var _ = Describe("another program reaches the cluster", func() {
 	for feature, run := range handovers() {
 		for _, runtime := range []host.Choice{host.Docker, host.Process} {
 			for suffix, args := range map[string][]string{"": nil, ", TLS": {"--tls"}} {
@@ -105,11 +106,7 @@ var _ = Describe("another program reaches the cluster", Label("cli", "etcd"), fu
 				if args == nil && strings.HasPrefix(feature, "check") {
 					args = []string{"--tls=false"}
 				}
-				var labels Labels
-				if !inCI[name] {
-					labels = Label("full")
-				}
-				It(name, labels, func(ctx SpecContext) {
+				It(name, func(ctx SpecContext) {
 					if runtime == host.Docker {
 						requireEngine()
 					}

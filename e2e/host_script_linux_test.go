@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e
 
 import (
@@ -10,6 +12,7 @@ import (
 	. "github.com/onsi/gomega"
 
 	"github.com/etcd-drill/etcd-drill/drill"
+	"github.com/etcd-drill/etcd-drill/internal/sys/needs"
 )
 
 // hostWithOwnEtcd turns private mount, network and PID namespaces into a host with its own etcd unit, and defines functions that hand
@@ -50,7 +53,7 @@ func onHostWithOwnEtcd(ctx SpecContext, script string) string {
 	GinkgoHelper()
 	namespaces := []string{"--mount", "--net", "--pid", "--fork", "--kill-child", "--mount-proc"}
 	if exec.Command("unshare", append(namespaces, "sh", "-c", "test -d /etc/systemd && ip link set lo up")...).Run() != nil {
-		Skip("only root can create namespaces")
+		needs.Missing(GinkgoT(), "the permission to create namespaces")
 	}
 	u := processUser()
 	u.program = "unshare"
@@ -60,7 +63,7 @@ func onHostWithOwnEtcd(ctx SpecContext, script string) string {
 	return strings.Join(strings.Fields(string(p.Err.Contents())), " ")
 }
 
-var _ = Describe("a script for real hosts", Label("cli", "etcd", "process"), func() {
+var _ = Describe("a script for real hosts", func() {
 	It("is refused, and this machine's own etcd is untouched", func(ctx SpecContext) {
 		Expect(onHostWithOwnEtcd(ctx, `
 exits 64 rehearse --runbook ./five.sh

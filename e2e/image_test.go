@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e
 
 import (
@@ -18,12 +20,13 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/harness/release"
+	"github.com/etcd-drill/etcd-drill/internal/sys/needs"
 )
 
-var _ = Describe("the container image", Label("cli", "etcd"), func() {
+var _ = Describe("the container image", func() {
 	It("contains only the binary, and checks a backup as the file's owner", func(ctx SpecContext) {
 		requireEngine()
-		socket, group := engineSocket() // skips if the engine is remote and cannot mount local directories
+		socket, group := engineSocket() // ends the spec if the engine is remote and cannot mount local directories
 		image := newImage()
 		makeImage(ctx, image)
 
@@ -49,7 +52,7 @@ var _ = Describe("the container image", Label("cli", "etcd"), func() {
 	})
 })
 
-var _ = Describe("the release archive", Label("cli", "etcd", "full"), func() {
+var _ = Describe("the release archive", Label("nightly"), func() {
 	It("can rehearse and check without Go, a container engine or a network", func(ctx SpecContext) {
 		requireEngine()
 		image := newImage()
@@ -84,7 +87,7 @@ var _ = Describe("the release archive", Label("cli", "etcd", "full"), func() {
 	})
 })
 
-var _ = Describe("a dynamically linked binary, as built by go install", Label("cli", "etcd", "full"), func() {
+var _ = Describe("a dynamically linked binary, as built by go install", Label("nightly"), func() {
 	It("runs its embedded etcd in containers, without Go", func() {
 		requireEngine()
 		u := newUser()
@@ -102,9 +105,7 @@ var _ = Describe("a dynamically linked binary, as built by go install", Label("c
 // newImage returns the name of an image that is removed after the spec.
 func newImage() string {
 	GinkgoHelper()
-	if _, err := exec.LookPath("docker"); err != nil {
-		Skip("requires the docker command")
-	}
+	needs.Tool(GinkgoT(), "docker")
 	image := "etcd-drill-e2e:" + harness.NewRunID()
 	DeferCleanup(func(ctx SpecContext) { command(ctx, "docker", "image", "rm", "--force", image) })
 	return image

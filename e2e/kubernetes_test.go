@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e
 
 import (
@@ -24,6 +26,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/act/apiserver"
 	"github.com/etcd-drill/etcd-drill/internal/k8s/kubeclient"
+	"github.com/etcd-drill/etcd-drill/internal/sys/needs"
 )
 
 // envAPIServer is the environment variable with the path of the kube-apiserver binary.
@@ -69,13 +72,13 @@ func (k kubernetesCluster) create(ctx context.Context, path, object string) {
 	}).Should(Succeed(), object)
 }
 
-// countConnections listens on a local address and counts the connections to it. It skips the spec if the address is in use.
+// countConnections listens on a local address and counts the connections to it. It ends the spec if the address is in use.
 func countConnections(ctx context.Context, listenAddress string) (address string, connections *atomic.Int32) {
 	GinkgoHelper()
 	var config net.ListenConfig
 	listener, err := config.Listen(ctx, "tcp", listenAddress)
 	if errors.Is(err, syscall.EADDRINUSE) {
-		Skip(err.Error())
+		needs.Missing(GinkgoT(), "the free address "+listenAddress)
 	}
 	Expect(err).NotTo(HaveOccurred())
 	DeferCleanup(listener.Close)
@@ -121,10 +124,10 @@ webhooks:
 	truncatedConfigMap = "k8s\x00\x0a\x0f\x0a\x02v1\x12\x09ConfigMap\x12\x03\x0a\x7f\x01"
 )
 
-var _ = Describe("Kubernetes", Label("kubernetes", "etcd"), func() {
+var _ = Describe("Kubernetes", Label("kubernetes"), func() {
 	BeforeEach(func() {
 		if os.Getenv(envAPIServer) == "" {
-			Skip(envAPIServer + " is not set")
+			needs.Missing(GinkgoT(), "a kube-apiserver in "+envAPIServer)
 		}
 	})
 	stdoutOf := func(p *invocation) string { return string(p.Out.Contents()) }

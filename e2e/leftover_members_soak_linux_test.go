@@ -1,3 +1,5 @@
+//go:build e2e && soak
+
 package e2e
 
 import (
@@ -93,8 +95,8 @@ func (c ownCluster) moveLeaderTo(ctx context.Context, leader *ownNode) {
 	}).Should(Succeed())
 }
 
-var _ = Describe("a leftover member of a forced cluster", Label("cli", "etcd"), func() {
-	It("is omitted by the flags that restore prints", Label("full"), func(ctx SpecContext) {
+var _ = Describe("a leftover member of a forced cluster", Label("soak"), func() {
+	It("is omitted by the flags that restore prints", func(ctx SpecContext) {
 		o := startForcedCluster(ctx)
 		o.saveBackup(ctx)
 		for _, h := range o.hosts {
@@ -114,7 +116,7 @@ var _ = Describe("a leftover member of a forced cluster", Label("cli", "etcd"), 
 		o.expectKeysOnEveryHost(ctx)
 	})
 
-	It("is removed on etcd 3.7", Label("full"), func(ctx SpecContext) {
+	It("is removed on etcd 3.7", func(ctx SpecContext) {
 		o := startForcedCluster(ctx)
 		for _, version := range []string{"3.6", "3.7"} {
 			for _, h := range o.hosts {
@@ -127,7 +129,7 @@ var _ = Describe("a leftover member of a forced cluster", Label("cli", "etcd"), 
 		o.expectLoss(ctx, nothingWithoutRestore)
 	})
 
-	It("is dropped by the script that diagnose prints instead of its removal", Label("full"), func(ctx SpecContext) {
+	It("is dropped by the script that diagnose prints instead of its removal", func(ctx SpecContext) {
 		o := startForcedCluster(ctx)
 		for _, h := range o.hosts {
 			h.upgrade(ctx, "3.6")

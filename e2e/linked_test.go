@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e
 
 import (
@@ -95,7 +97,7 @@ func helpTexts(ctx context.Context, binDir, name string, command ...string) map[
 	return texts
 }
 
-var _ = Describe("the embedded etcd", Label("etcd", "full"), func() {
+var _ = Describe("the embedded etcd", Label("nightly"), func() {
 	It("has the same help, errors and metrics as the upstream binaries", func(ctx SpecContext) {
 		upstream := tempPath("own")
 		embedded := installEmbeddedEtcd()
@@ -115,7 +117,7 @@ var _ = Describe("the embedded etcd", Label("etcd", "full"), func() {
 	})
 })
 
-var _ = Describe("a snapshot that was copied to member/snap/db", Label("etcd"), func() {
+var _ = Describe("a snapshot that was copied to member/snap/db", func() {
 	It("is distinguished from a restored one, although etcd serves it until the next restart", func(ctx SpecContext) {
 		binDir := installEmbeddedEtcd()
 		old := newStandalone(ctx, "old")
@@ -151,7 +153,7 @@ var _ = Describe("a snapshot that was copied to member/snap/db", Label("etcd"), 
 	})
 })
 
-var _ = Describe("a member that was killed before etcd first wrote to its database", Label("etcd"), func() {
+var _ = Describe("a member that was killed before etcd first wrote to its database", func() {
 	It("is not reported as empty, because its WAL contains the writes", func(ctx SpecContext) {
 		binDir := installEmbeddedEtcd()
 		member := newStandalone(ctx, "m1")

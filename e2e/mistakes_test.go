@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e
 
 import (
@@ -10,7 +12,7 @@ import (
 	. "github.com/onsi/gomega"
 )
 
-var _ = Describe("the examples of mistakes", Label("etcd", "scenario", "full"), func() {
+var _ = Describe("the examples of mistakes", Label("nightly"), func() {
 	paths, _ := filepath.Glob("../docs/examples/mistakes/*.yaml")
 	It("exist", func() { Expect(paths).To(HaveLen(7)) })
 	for _, path := range paths {
@@ -25,7 +27,7 @@ var _ = Describe("the examples of mistakes", Label("etcd", "scenario", "full"), 
 })
 
 // These are the rows of docs/mistakes.md that neither an example nor a spec in scenarios has.
-var _ = DescribeTable("what etcd does with the wrong data", Label("etcd", "scenario", "full"),
+var _ = DescribeTable("what etcd does with the wrong data", Label("nightly"),
 	func(ctx SpecContext, steps, output string, args ...string) {
 		run := newUser().runSteps(steps, args...)
 		run.expectExit(ctx, 0)
@@ -49,7 +51,7 @@ func stepsToRestoreOne(leader, outcome string) string {
 	return "backup: a; writes: 100; move-leader: " + leader + "; wipe: m3; start: {members: m3, data: a, by: restore, expect: " + outcome + "}"
 }
 
-var _ = Describe("restore-corrupt with the user's commands", Label("etcd", "scenario"), func() {
+var _ = Describe("restore-corrupt with the user's commands", func() {
 	const (
 		savePlain = `etcdctl --endpoints "$DRILL_ENDPOINTS" snapshot save "$DRILL_STORE/etcd.db"`
 		restore   = `etcdutl snapshot restore "$DRILL_STORE/etcd.db" --data-dir "$DRILL_DATA_DIR" --name "$DRILL_NAME" ` +
@@ -78,13 +80,14 @@ var _ = Describe("restore-corrupt with the user's commands", Label("etcd", "scen
 		},
 		Entry("fails a script that skips the hash check", savePlain, unchecked, 1,
 			`accepted a backup with a wrong checksum in the file "etcd.db"`),
-		Entry("passes the manual's scripts", Label("full"), example("save.sh"), example("restore-member.sh"), 0,
+		Entry("passes the manual's scripts", Label("nightly"), example("save.sh"), example("restore-member.sh"), 0,
 			`refused a backup with a flipped bit in the file "etcd.db.gz"`),
-		Entry("fails a script that hides the error", Label("full"), savePlain, restore+" || true", 1, `accepted a backup with a wrong checksum`),
-		Entry("has no verdict if the largest file is not needed", Label("full"),
+		Entry("fails a script that hides the error", Label("nightly"),
+			savePlain, restore+" || true", 1, `accepted a backup with a wrong checksum`),
+		Entry("has no verdict if the largest file is not needed", Label("nightly"),
 			savePlain+`; head -c 9000000 /dev/zero >"$DRILL_STORE/volume"`, restore, 2,
 			`the file "volume", so the corrupt part of that file was not needed`),
 		Entry("has no verdict after a timeout", savePlain, givesUp, 2, "is not a refusal"),
-		Entry("has no verdict if the script always fails", Label("full"), savePlain, "exit 1", 2, "refused an intact copy"),
+		Entry("has no verdict if the script always fails", Label("nightly"), savePlain, "exit 1", 2, "refused an intact copy"),
 	)
 })

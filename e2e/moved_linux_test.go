@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e
 
 import (
@@ -62,7 +64,7 @@ func (o *outage) diagnoseMoved(ctx context.Context, host string) (d diagnose.Dia
 	return d
 }
 
-var _ = Describe("after all members have got new addresses", Label("cli", "etcd"), func() {
+var _ = Describe("after all members have got new addresses", func() {
 	DescribeTable("diagnose's advice recovers every write", func(ctx SpecContext, settings func(*outage, *unitNode) []string) {
 		o := startMoved(ctx, settings)
 		var d diagnose.Diagnosis
@@ -88,10 +90,10 @@ var _ = Describe("after all members have got new addresses", Label("cli", "etcd"
 		o.expectLoss(ctx, nothing)
 	},
 		Entry("with an updated --initial-cluster", listed),
-		Entry("with the old --initial-cluster", Label("full"), advertised),
+		Entry("with the old --initial-cluster", Label("nightly"), advertised),
 	)
 
-	It("diagnose finds a member that still advertises its old address", Label("full"), func(ctx SpecContext) {
+	It("diagnose finds a member that still advertises its old address", Label("nightly"), func(ctx SpecContext) {
 		o := startMoved(ctx, func(*outage, *unitNode) []string { return nil })
 		Expect(o.paste(ctx, "a", alternative(o.diagnoseMoved(ctx, "a"), "rchive them").Script)).To(BeTrue())
 	})

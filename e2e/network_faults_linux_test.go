@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e
 
 import (
@@ -8,7 +10,7 @@ import (
 	. "github.com/onsi/gomega"
 )
 
-var _ = Describe("network faults with local processes", Label("cli", "etcd"), func() {
+var _ = Describe("network faults with local processes", func() {
 	rehearse := func(flags string, more ...string) *invocation {
 		return processUser().run("rehearse", append(strings.Fields("--keys 100 --workers 4 "+flags), more...)...)
 	}
@@ -20,10 +22,10 @@ var _ = Describe("network faults with local processes", Label("cli", "etcd"), fu
 			p.expectExit(ctx, 0)
 			p.expectNothingLeft(ctx)
 		},
-		Entry("when a partition heals", Label("full"), "--fault partition --recovery restart"),
-		Entry("when a partition on a slow network heals", Label("full"), "--fault partition,slow-network --recovery restart --tls"),
-		Entry("when a partitioned cluster of five is restored", Label("full"), "--fault partition --members 5 --lose 4 --tls"),
-		Entry("when an isolated member is replaced", Label("full"), "--fault isolate,kill --lose minority --recovery replace --auth"),
+		Entry("when a partition heals", Label("nightly"), "--fault partition --recovery restart"),
+		Entry("when a partition on a slow network heals", Label("nightly"), "--fault partition,slow-network --recovery restart --tls"),
+		Entry("when a partitioned cluster of five is restored", Label("nightly"), "--fault partition --members 5 --lose 4 --tls"),
+		Entry("when an isolated member is replaced", Label("nightly"), "--fault isolate,kill --lose minority --recovery replace --auth"),
 	)
 
 	DescribeTable("leave the members' URLs to a runbook",
@@ -33,7 +35,7 @@ var _ = Describe("network faults with local processes", Label("cli", "etcd"), fu
 			p.expectNothingLeft(ctx)
 		},
 		Entry("after an isolation", "isolate,kill"),
-		Entry("after a slow network", Label("full"), "slow-network,kill"),
+		Entry("after a slow network", Label("nightly"), "slow-network,kill"),
 	)
 
 	It("are refused if they would last while a runbook starts members", func(ctx SpecContext) {

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e
 
 import (
@@ -12,7 +14,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/loopback"
 )
 
-var _ = Describe("observe of a cluster in externally managed containers", Label("cli", "etcd"), func() {
+var _ = Describe("observe of a cluster in externally managed containers", func() {
 	It("verifies a restore by an independent script", func(ctx SpecContext) {
 		requireEngine()
 		image := newImage()

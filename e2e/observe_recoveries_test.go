@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e
 
 import (
@@ -8,7 +10,10 @@ import (
 )
 
 // These specs guard against false alarms: every kind of correct recovery must pass through every kind of address.
-var _ = Describe("observe passes a correct recovery", Label("cli", "etcd", "process"), func() {
+var _ = Describe("observe passes a correct recovery", Label("nightly"), func() { declareObservedRecoveries(true) })
+
+// declareObservedRecoveries declares either the sample, which has every recovery once and every topology, or all other combinations.
+func declareObservedRecoveries(sample bool) {
 	const bump = `flags="--bump-revision 1000000000 --mark-compacted"; `
 	recoveries := []struct {
 		name     string
@@ -47,11 +52,10 @@ var _ = Describe("observe passes a correct recovery", Label("cli", "etcd", "proc
 	}
 	for t, topology := range topologies {
 		for r, recovery := range recoveries {
-			labels := Label("full")
-			if r == 2*t { // CI covers each topology once: with a restore, with joining members and with a restart
-				labels = Label()
+			if (r/2%len(topologies) == t) != sample {
+				continue
 			}
-			It(topology.name+": "+recovery.name, labels, func(ctx SpecContext) {
+			It(topology.name+": "+recovery.name, func(ctx SpecContext) {
 				f := newExternalCluster(ctx, topology.changes...)
 				p := f.observeCommand(topology.urls(ctx, f), recovery.script)
 				p.expectExit(ctx, 0)
@@ -66,4 +70,4 @@ var _ = Describe("observe passes a correct recovery", Label("cli", "etcd", "proc
 			})
 		}
 	}
-})
+}

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e
 
 import (
@@ -19,8 +21,8 @@ import (
 // correctRestore is a script that saves a snapshot and restores all members from it with a new token.
 const correctRestore = "on b snapshot save snapshot.db; stop a b c; token=new; restore snapshot.db a b c; start a b c"
 
-var _ = Describe("observe", Label("cli", "etcd", "process"), func() {
-	It("verifies an external restore while other clients write, and cleans up", Label("smoke", "command:observe"), func(ctx SpecContext) {
+var _ = Describe("observe", func() {
+	It("verifies an external restore while other clients write, and cleans up", Label("command:observe"), func(ctx SpecContext) {
 		f := newExternalCluster(ctx)
 		f.writeInBackground(ctx)
 		u := newUser()
@@ -46,7 +48,7 @@ var _ = Describe("observe", Label("cli", "etcd", "process"), func() {
 		Expect(must(client.Get(ctx, "/mine")).Kvs).To(HaveLen(1), "other clients' keys should be kept")
 	})
 
-	It("finds the cluster at new addresses and with a different size", Label("full"), func(ctx SpecContext) {
+	It("finds the cluster at new addresses and with a different size", Label("nightly"), func(ctx SpecContext) {
 		f := newExternalCluster(ctx)
 		p := f.observe(ctx, newUser(), f.urls(), "--after", f.url("d"))
 		f.sh(ctx, "on a snapshot save snapshot.db; stop a b c; members=d token=new; restore snapshot.db d; start d")
@@ -54,14 +56,14 @@ var _ = Describe("observe", Label("cli", "etcd", "process"), func() {
 		Expect(string(p.Out.Contents())).To(ContainSubstring("on 1 of 1 members"))
 	})
 
-	It("has no verdict if the cluster stays up and nothing responds at the new addresses", Label("full"), func(ctx SpecContext) {
+	It("has no verdict if the cluster stays up and nothing responds at the new addresses", Label("nightly"), func(ctx SpecContext) {
 		f := newExternalCluster(ctx)
 		p := f.observe(ctx, newUser(), f.urls(), "--after", f.url("d"), "--timeout", "45s")
 		p.expectExit(ctx, 2)
 		Expect(p.report().Failure).To(ContainSubstring("no outage"))
 	})
 
-	It("finds the members behind the address of a Service", Label("full"), func(ctx SpecContext) {
+	It("finds the members behind the address of a Service", Label("nightly"), func(ctx SpecContext) {
 		f := newExternalCluster(ctx)
 		p := f.observe(ctx, newUser(), balancer(ctx, []string{f.url("a"), f.url("b"), f.url("c")}))
 		f.sh(ctx, "stop a b c; start a b c")
@@ -69,7 +71,7 @@ var _ = Describe("observe", Label("cli", "etcd", "process"), func() {
 		Expect(string(p.Out.Contents())).To(ContainSubstring("on 3 of 3 members"))
 	})
 
-	DescribeTable("works over TLS with a login", Label("full"), func(ctx SpecContext, script string, after ...string) {
+	DescribeTable("works over TLS with a login", Label("nightly"), func(ctx SpecContext, script string, after ...string) {
 		f := newExternalCluster(ctx, withTLS)
 		f.sh(ctx, "on a user add root:secret-word; on a auth enable")
 		f.access.Login = harness.Login{User: "root", Password: "secret-word"}
@@ -89,7 +91,7 @@ var _ = Describe("observe", Label("cli", "etcd", "process"), func() {
 			"on a snapshot save snapshot.db; stop a b c; members=c token=new; restore snapshot.db c; start c", "c"),
 	)
 
-	It("writes no workload key to a cluster that is restored immediately under its old ID", Label("full"), func(ctx SpecContext) {
+	It("writes no workload key to a cluster that is restored immediately under its old ID", Label("nightly"), func(ctx SpecContext) {
 		f := newExternalCluster(ctx)
 		f.sh(ctx, "stop a b c; rm -r *.etcd; members=a; start a; put a /mine")
 		p := f.observe(ctx, newUser(), f.url("a"))
@@ -101,7 +103,7 @@ var _ = Describe("observe", Label("cli", "etcd", "process"), func() {
 		Expect(string(first.Events[0].Kv.Key)).To(HaveSuffix(readiness.CanaryKey(p.report().RunID)))
 	})
 
-	It("keeps waiting after an outage from which the cluster recovers by itself", Label("full"), func(ctx SpecContext) {
+	It("keeps waiting after an outage from which the cluster recovers by itself", Label("nightly"), func(ctx SpecContext) {
 		f := newExternalCluster(ctx)
 		p := f.observe(ctx, newUser(), f.urls())
 		f.sh(ctx, `kill -STOP $(cat a.pid b.pid)`)
@@ -115,7 +117,7 @@ stop a b c; token=new; restore snapshot.db a b c; start a b c`)
 		Expect(string(p.Out.Contents())).To(MatchRegexp(`(?s)acknowledged in the last.*Warning: no client could write for \d+s starting at`))
 	})
 
-	It("does not mistake its own network outage for a cluster outage", Label("full"), func(ctx SpecContext) {
+	It("does not mistake its own network outage for a cluster outage", Label("nightly"), func(ctx SpecContext) {
 		f := newExternalCluster(ctx)
 		members := []string{"a", "b", "c"}
 		var proxies []*tcpproxy.Proxy

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e
 
 import (
@@ -75,8 +77,8 @@ func (p *invocation) closeBackup(ctx context.Context) {
 	Expect(filepath.Glob(filepath.Join(p.user.home, ".drill", "*", "work"))).To(BeEmpty())
 }
 
-var _ = Describe("open", Label("cli", "etcd"), func() {
-	It("serves a backup with users, an alarm and a lease, read-only and privately", Label("smoke", "command:open"), func(ctx SpecContext) {
+var _ = Describe("open", func() {
+	It("serves a backup with users, an alarm and a lease, read-only and privately", Label("command:open"), func(ctx SpecContext) {
 		cluster := startCluster(ctx, drill.Spec{Members: 1, Auth: true})
 		client := cluster.client(ctx)
 		cluster.put(ctx, map[string]string{"/a": "old"})
@@ -132,7 +134,7 @@ var _ = Describe("open", Label("cli", "etcd"), func() {
 		Expect(sh.run(ctx, fmt.Sprintf("etcdctl lease timetolive --keys %x", lease))).To(ContainSubstring("/leader"))
 	})
 
-	It("serves a Kubernetes backup to the embedded etcdctl if no tool is installed", Label("full"), func(ctx SpecContext) {
+	It("serves a Kubernetes backup to the embedded etcdctl if no tool is installed", Label("nightly"), func(ctx SpecContext) {
 		u := processUser()
 		u.env = []string{"PATH=" + u.home, envAPIServer + "="}
 		p := u.call("open", absolute(kubernetesBackup))
@@ -149,7 +151,7 @@ var _ = Describe("open", Label("cli", "etcd"), func() {
 		Expect(p.processes()).To(BeEmpty())
 	})
 
-	It("exits if its etcd is killed", Label("full"), func(ctx SpecContext) {
+	It("exits if its etcd is killed", Label("nightly"), func(ctx SpecContext) {
 		p := processUser().call("open", startCluster(ctx, drill.Spec{Members: 1}).snapshot(ctx))
 		environment := p.awaitEnvironment(ctx)
 		runID := regexp.MustCompile(`\.drill/(\w+)/`).FindStringSubmatch(environment)[1]

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e
 
 import (
@@ -34,7 +36,7 @@ func (c *caller) startEndlessStep(ctx context.Context) {
 	Eventually(ctx, func() ([]byte, error) { return os.ReadFile(filepath.Join(c.out, "events.jsonl")) }).Should(ContainSubstring(endlessStep))
 }
 
-var _ = Describe("the cleanup of rehearse --app -", Label("cli", "etcd"), func() {
+var _ = Describe("the cleanup of rehearse --app -", func() {
 	DescribeTable("interrupts a step", func(ctx SpecContext, signal syscall.Signal) {
 		enableHangups()
 		c := newUser().serve("--members", "1")
@@ -49,9 +51,9 @@ var _ = Describe("the cleanup of rehearse --app -", Label("cli", "etcd"), func()
 		}
 	},
 		Entry("at the end of the input", syscall.Signal(0)),
-		Entry("at SIGTERM", Label("full"), syscall.SIGTERM),
-		Entry("at SIGINT", Label("full"), syscall.SIGINT),
-		Entry("at SIGHUP", Label("full"), syscall.SIGHUP),
+		Entry("at SIGTERM", Label("nightly"), syscall.SIGTERM),
+		Entry("at SIGINT", Label("nightly"), syscall.SIGINT),
+		Entry("at SIGHUP", Label("nightly"), syscall.SIGHUP),
 	)
 
 	It("follows --timeout, however far the start has got", func(ctx SpecContext) {
@@ -77,12 +79,12 @@ var _ = Describe("the cleanup of rehearse --app -", Label("cli", "etcd"), func()
 		Expect(os.ReadFile("/proc/self/mounts")).NotTo(Or(ContainSubstring(c.runs()[0]), ContainSubstring(c.out)))
 	},
 		Entry("with its process group", host.Process, true),
-		Entry("alone", Label("full"), host.Process, false),
-		Entry("with its process group, in containers", Label("full"), host.Docker, true),
-		Entry("alone, in containers", Label("full"), host.Docker, false),
+		Entry("alone", Label("nightly"), host.Process, false),
+		Entry("with its process group, in containers", Label("nightly"), host.Docker, true),
+		Entry("alone, in containers", Label("nightly"), host.Docker, false),
 	)
 
-	DescribeTable("does not start early behind a script", Label("full"), func(ctx SpecContext, script string) {
+	DescribeTable("does not start early behind a script", Label("nightly"), func(ctx SpecContext, script string) {
 		c := newUser().behind(script).serve("--members", "1")
 		c.started(ctx)
 		c.do(ctx, "wait: 500ms")
@@ -92,7 +94,7 @@ var _ = Describe("the cleanup of rehearse --app -", Label("cli", "etcd"), func()
 		Entry("that waits", `"$DRILL" "$@"; exit`),
 	)
 
-	It("does not start when only the thread that started the binary exits", Label("full"), func(ctx SpecContext) {
+	It("does not start when only the thread that started the binary exits", Label("nightly"), func(ctx SpecContext) {
 		started := make(chan *caller, 1)
 		go func() {
 			defer GinkgoRecover()
@@ -119,7 +121,7 @@ var _ = Describe("the cleanup of rehearse --app -", Label("cli", "etcd"), func()
 		c.expectNothingLeft(ctx)
 	})
 
-	It("ignores a closed standard error", Label("full"), func(ctx SpecContext) {
+	It("ignores a closed standard error", Label("nightly"), func(ctx SpecContext) {
 		c := newUser().behind(brokenPipe+"2>&9").serve("--members", "1")
 		c.started(ctx)
 		c.do(ctx, "kill: m1")

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e
 
 import (
@@ -117,7 +119,7 @@ func connect(first protocol.Response, endpoint string) *clientv3.Client {
 	return client
 }
 
-var _ = Describe("rehearse --app -", Label("cli", "etcd"), func() {
+var _ = Describe("rehearse --app -", func() {
 	It("holds the conversation in docs/protocol.md, and writes no job summary", func(ctx SpecContext) {
 		u := newUser()
 		summary := filepath.Join(u.home, "summary.md")
@@ -182,8 +184,8 @@ var _ = Describe("rehearse --app -", Label("cli", "etcd"), func() {
 		c.expectEnd(ctx, code, result, explanation)
 	},
 		Entry("at a missed expectation", []string{"expect: no-writes"}, 1, report.Failed, "m1 acknowledged a put"),
-		Entry("with a pass if the test did nothing", Label("full"), []string{"finish"}, 0, report.Passed, ""),
-		Entry("at a missed expectation while etcd is gone", Label("full"), []string{"wipe: all", "expect: writes"}, 1, report.Failed, ""),
+		Entry("with a pass if the test did nothing", Label("nightly"), []string{"finish"}, 0, report.Passed, ""),
+		Entry("at a missed expectation while etcd is gone", Label("nightly"), []string{"wipe: all", "expect: writes"}, 1, report.Failed, ""),
 	)
 
 	It("explains a restore, and passes a test that ends while etcd is gone without calling the data verified", func(ctx SpecContext) {
@@ -224,7 +226,7 @@ var _ = Describe("rehearse --app -", Label("cli", "etcd"), func() {
 			Expect(c.report().Runtime).To(And(HaveField("Name", "process"), HaveField("Chosen", ContainSubstring("faster"))))
 		})
 
-		It("selects containers for a fault that local processes lack", Label("full"), func(ctx SpecContext) {
+		It("selects containers for a fault that local processes lack", Label("nightly"), func(ctx SpecContext) {
 			requireEngine()
 			c := serve(ctx, "--fault", "lossy-network")
 			c.do(ctx, "lossy-network: follower")
@@ -233,7 +235,7 @@ var _ = Describe("rehearse --app -", Label("cli", "etcd"), func() {
 		})
 	})
 
-	It("fails at a restore that changes a value", Label("full"), func(ctx SpecContext) {
+	It("fails at a restore that changes a value", Label("nightly"), func(ctx SpecContext) {
 		dir := tempPath("etcd")
 		Expect(linked().Install(filepath.Join(dir, "real"))).To(Succeed())
 		etcdtest.SabotageRestore(GinkgoTB(), dir, "good-value", "evil-value")
@@ -245,7 +247,7 @@ var _ = Describe("rehearse --app -", Label("cli", "etcd"), func() {
 		c.expectEnd(ctx, 1, report.Failed, `"/route"`)
 	})
 
-	It("gives working endpoints and credentials after the members have changed", Label("full"), func(ctx SpecContext) {
+	It("gives working endpoints and credentials after the members have changed", Label("nightly"), func(ctx SpecContext) {
 		c := newUser().serve("--members", "1", "--auth")
 		first := c.started(ctx)
 		must(connect(first, first.Endpoints["m1"]).Put(ctx, "key", "value"))
@@ -259,7 +261,7 @@ var _ = Describe("rehearse --app -", Label("cli", "etcd"), func() {
 		c.finish(ctx)
 	})
 
-	It("serves four tests at once, which share a working directory and an empty cache", Label("full"), func(ctx SpecContext) {
+	It("serves four tests at once, which share a working directory and an empty cache", Label("nightly"), func(ctx SpecContext) {
 		u := newUser()
 		if suite.etcd == "" { // a different etcd would have to be built again
 			u.env = []string{"ETCD_DRILL_CACHE_DIR=" + tempPath("cache")}

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e
 
 import (
@@ -25,7 +27,7 @@ func readmeArgs(prefix string) []string {
 }
 
 // The README's benchmark runs in bench_test.go, and its Ginkgo spec in go_page_test.go.
-var _ = Describe("README.md", Label("cli", "etcd", "smoke"), func() {
+var _ = Describe("README.md", func() {
 	It("shows the first spec of the manual, and stays short", func() {
 		Expect(string(goBlock("../docs/ginkgo.md", "drill/drilltest"))).To(ContainSubstring(string(goBlock("../README.md", "drilltest"))))
 		Expect(strings.Count(string(must(os.ReadFile("../README.md"))), "\n")).To(BeNumerically("<", 110))

@@ -1,3 +1,5 @@
+//go:build e2e && soak
+
 package e2e
 
 import (
@@ -16,7 +18,7 @@ import (
 )
 
 // The promotion only ever times out, because etcd's response asks the client to try again. The machine's load must not excuse that.
-var _ = Describe("an etcd that rejects every promotion", Label("defects", "full"), func() {
+var _ = Describe("an etcd that rejects every promotion", Label("soak", "defects"), func() {
 	It("fails the drill with the warning that it logs", func(ctx SpecContext) {
 		etcd := etcdWithDefects(ctx)
 		GinkgoT().Setenv("DEFECT", "promotion-rejected")

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e
 
 import (
@@ -8,17 +10,18 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
+	"github.com/etcd-drill/etcd-drill/internal/sys/needs"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
 // Each archive contains a backup with the key "before", and a data directory that the release restored from it and that has never been
 // started. The data that the restore replaced also has the key "after".
-var _ = DescribeTable("a node that an earlier release restored is recognized as completed, and can be undone", Label("cli", "etcd"),
+var _ = DescribeTable("a node that an earlier release restored is recognized as completed, and can be undone",
 	func(ctx SpecContext, release, plan string) {
 		// restore contacts the fixed loopback ports that the data lists, which may belong to another process on this machine.
 		probe := exec.CommandContext(ctx, "unshare", "--map-root-user", "--net", "ip", "link", "set", "lo", "up")
 		if out, err := probe.CombinedOutput(); err != nil {
-			Skip("cannot create a network namespace: " + err.Error() + ": " + string(out))
+			needs.Missing(GinkgoT(), "a network namespace: "+err.Error()+": "+string(out))
 		}
 		cluster := newOwnCluster(ctx, "http", "a")
 		a := cluster[0]
@@ -50,7 +53,7 @@ var _ = DescribeTable("a node that an earlier release restored is recognized as 
 )
 
 // Each archive contains the backups that a release saved, and the data directory of their member.
-var _ = DescribeTable("a backup that an earlier release saved is replayed with the same result", Label("cli", "etcd"),
+var _ = DescribeTable("a backup that an earlier release saved is replayed with the same result",
 	func(ctx SpecContext, release string) {
 		released := "stored/testdata/" + release + "/"
 		u := processUser()
@@ -64,7 +67,7 @@ var _ = DescribeTable("a backup that an earlier release saved is replayed with t
 		}
 		u.call("inspect", "r.db").expectExit(ctx, 0)
 	},
-	Entry("0.6.0", Label("smoke", "command:replay"), "2a7829e9"),
+	Entry("0.6.0", Label("command:replay"), "2a7829e9"),
 	Entry("0.7.0", "65e0019c"),
-	Entry("3d4243b6", Label("full"), "3d4243b6"),
+	Entry("3d4243b6", Label("nightly"), "3d4243b6"),
 )

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e
 
 import (
@@ -11,12 +13,13 @@ import (
 	. "github.com/onsi/gomega"
 
 	"github.com/etcd-drill/etcd-drill/internal/backups/replay"
+	"github.com/etcd-drill/etcd-drill/internal/sys/needs"
 )
 
-var _ = Describe("replay of a Kubernetes cluster", Label("kubernetes", "etcd"), func() {
+var _ = Describe("replay of a Kubernetes cluster", Label("kubernetes"), func() {
 	It("lists a deleted definition and its objects as one row, which recovers them all", func(ctx SpecContext) {
 		if os.Getenv(envAPIServer) == "" {
-			Skip(envAPIServer + " is not set")
+			needs.Missing(GinkgoT(), "a kube-apiserver in "+envAPIServer)
 		}
 		cluster, backup := startOwnCluster(ctx, "a")
 		a := cluster[0]

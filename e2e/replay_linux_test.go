@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e
 
 import (
@@ -10,12 +12,12 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/diskspace"
 )
 
-var _ = Describe("replay on a member's disk", Label("cli", "etcd"), func() {
+var _ = Describe("replay on a member's disk", func() {
 	It("does not use the space that the running member needs", func(ctx SpecContext) {
 		cluster := newOwnCluster(ctx, "http", "a")
 		a := cluster[0]
 		small := filepath.Dir(tempPath("small"))
-		mountOrSkip("tmpfs", small, "tmpfs", "size=300m,mode=700") // enough for the WALs of the member and of the temporary etcd
+		mountForSpec("tmpfs", small, "tmpfs", "size=300m,mode=700") // enough for the WALs of the member and of the temporary etcd
 		a.dataDir = filepath.Join(small, "data")
 		backup := cluster.startAndSave(ctx)
 		a.env = append(a.env, "TMPDIR="+small)

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e
 
 import (
@@ -22,7 +24,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
-var _ = Describe("replay", Label("cli", "etcd"), func() {
+var _ = Describe("replay", func() {
 	It("recovers every write after all databases have been destroyed", func(ctx SpecContext) {
 		cluster, backup := startOwnCluster(ctx, "a", "b", "c")
 		a := cluster[0]
@@ -107,7 +109,7 @@ var _ = Describe("replay", Label("cli", "etcd"), func() {
 		cluster, backup := startOwnCluster(ctx, "a")
 		a := cluster[0]
 		client := a.client(ctx)
-		random := rand.New(rand.NewPCG(uint64(GinkgoRandomSeed()), 0))
+		random := rand.New(rand.NewPCG(runSeed(), 0))
 		states := recordRandomWrites(ctx, client, random)
 		must(client.UserAdd(ctx, "root", "secret"))
 		must(client.UserGrantRole(ctx, "root", "root"))
@@ -176,7 +178,7 @@ func (n *ownNode) replay(ctx context.Context, code int, args ...string) (result 
 	return result
 }
 
-var _ = Describe("docs/cluster-down.md after a replay", Label("cli"), func() {
+var _ = Describe("docs/cluster-down.md after a replay", func() {
 	It("does not write Kubernetes objects to etcd", func(ctx SpecContext) {
 		u := processUser()
 		u.put("etcd-keys.txt", []byte("\"Key\" : \"/registry/pods/shop/web\"\n\"Value\" : \"k8s\"\n\"Lease\" : 0\n"))

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e
 
 import (
@@ -10,8 +12,8 @@ import (
 	. "github.com/onsi/gomega"
 )
 
-var _ = Describe("report", Label("cli", "etcd"), func() {
-	It("shows the latest run, and an earlier one by its name, without an engine", Label("smoke", "command:report"), func(ctx SpecContext) {
+var _ = Describe("report", func() {
+	It("shows the latest run, and an earlier one by its name, without an engine", Label("command:report"), func(ctx SpecContext) {
 		u := newUser()
 		u.put("backup.db", must(os.ReadFile(kubernetesBackup)))
 		check := func(args ...string) *invocation {

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e
 
 import (
@@ -10,11 +12,12 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
+	"github.com/etcd-drill/etcd-drill/internal/sys/needs"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
-var _ = Describe("restore with a host name in --initial-cluster", Label("cli", "etcd"), func() {
-	It("accepts a member that advertises the name's address, as etcd does", Label("full"), func(ctx SpecContext) {
+var _ = Describe("restore with a host name in --initial-cluster", func() {
+	It("accepts a member that advertises the name's address, as etcd does", Label("nightly"), func(ctx SpecContext) {
 		// etcd does not resolve localhost when it compares URLs, so etcd and restore get their own /etc/hosts with a different name.
 		cluster := newOwnCluster(ctx, "http", "a")
 		a := cluster[0]
@@ -28,7 +31,7 @@ var _ = Describe("restore with a host name in --initial-cluster", Label("cli", "
 			return path
 		}
 		if out, err := exec.CommandContext(ctx, withHosts("true")).CombinedOutput(); err != nil {
-			Skip("cannot create a mount namespace: " + err.Error() + ": " + string(out))
+			needs.Missing(GinkgoT(), "a mount namespace: "+err.Error()+": "+string(out))
 		}
 		a.etcd, a.program = withHosts(a.etcd), withHosts(a.program)
 		byName := "--initial-cluster=a=http://a.internal:" + peer.Port()

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e
 
 import (
@@ -13,7 +15,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/ops/restore"
 )
 
-var _ = Describe("restore does not trust its journal about", Label("cli", "etcd"), func() {
+var _ = Describe("restore does not trust its journal about", func() {
 	It("a plan whose data has been replaced", func(ctx SpecContext) {
 		cluster, backup := startOwnCluster(ctx, "a")
 		a := cluster[0]

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e
 
 import (
@@ -21,13 +23,13 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-var _ = Describe("restore on Linux", Label("cli", "etcd"), func() {
+var _ = Describe("restore on Linux", func() {
 	It("leaves the node unchanged if the disk is full", func(ctx SpecContext) {
 		cluster, backup := startOwnCluster(ctx, "a")
 		a := cluster[0]
 		cluster.stop(ctx)
 		small := filepath.Dir(tempPath("small"))
-		mountOrSkip("tmpfs", small, "tmpfs", "size=150m,mode=700")
+		mountForSpec("tmpfs", small, "tmpfs", "size=150m,mode=700")
 		Expect(os.CopyFS(small, os.DirFS(a.dataDir))).To(Succeed())
 		a.dataDir = small
 		a.expectRefusal(ctx, 2, recovery.ErrNoSpace, backup)
@@ -49,10 +51,10 @@ var _ = Describe("restore on Linux", Label("cli", "etcd"), func() {
 		plan := a.restored(ctx, backup, "--dry-run").plan()
 		image := filepath.Dir(tempPath("image"))
 		a.dataDir = filepath.Join(image, "data")
-		// Only root may change the owner. For other users, mountOrSkip skips the spec.
+		// Only root may change the owner. For other users, mountForSpec ends the spec.
 		Expect(errors.Join(os.Chmod(image, 0o755), os.Mkdir(filepath.Join(image, "proc"), 0o555), os.Mkdir(a.dataDir, 0o700),
 			os.Chown(a.dataDir, nobody, nobody))).To(Or(Succeed(), MatchError(os.ErrPermission)))
-		mountOrSkip("proc", filepath.Join(image, "proc"), "proc", "")
+		mountForSpec("proc", filepath.Join(image, "proc"), "proc", "")
 		Expect(os.WriteFile(filepath.Join(image, "etcd-drill"), must(os.ReadFile(suite.program)), 0o755)).To(Succeed())
 		Expect(os.WriteFile(filepath.Join(image, "backup.gz"), must(os.ReadFile(gzipFile(backup))), 0o644)).To(Succeed())
 		Expect(os.WriteFile(filepath.Join(image, "backup.db"), must(os.ReadFile(backup)), 0o644)).To(Succeed())
@@ -119,12 +121,10 @@ var _ = Describe("restore on Linux", Label("cli", "etcd"), func() {
 	})
 })
 
-// mountOrSkip mounts a file system until the spec ends, or skips the spec if that is not permitted.
-func mountOrSkip(source, dir, fsType, options string) {
+// mountForSpec mounts a file system until the spec ends.
+func mountForSpec(source, dir, fsType, options string) {
 	GinkgoHelper()
-	if err := unix.Mount(source, dir, fsType, 0, options); err != nil {
-		Skip("cannot mount a file system: " + err.Error())
-	}
+	require("the permission to mount a file system", unix.Mount(source, dir, fsType, 0, options))
 	DeferCleanup(unix.Unmount, dir, unix.MNT_DETACH)
 }
 

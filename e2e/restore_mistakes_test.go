@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e
 
 import (
@@ -12,7 +14,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/ops/restore"
 )
 
-var _ = Describe("restore catches a mistake:", Label("cli", "etcd"), func() {
+var _ = Describe("restore catches a mistake:", func() {
 	It("a forgotten or changed --wal-dir", func(ctx SpecContext) {
 		cluster := newOwnCluster(ctx, "http", "a")
 		a := cluster[0]

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e
 
 import (
@@ -9,7 +11,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -17,30 +18,10 @@ import (
 	. "github.com/onsi/gomega"
 )
 
-// envSeeds selects the seeds of the generated specs, as numbers or FIRST-LAST ranges that are separated by commas.
-const envSeeds = "E2E_SEEDS"
-
 // actionsPerSeed is the number of random actions before the operator starts to follow the messages.
 const actionsPerSeed = 16
 
-// seeds returns the seeds that the environment selects, or else the default ones. If they are invalid, it declares a spec that fails.
-func seeds(defaults string) (all []uint64) {
-	for span := range strings.SplitSeq(cmp.Or(os.Getenv(envSeeds), defaults), ",") {
-		from, to, _ := strings.Cut(span, "-")
-		first, firstErr := strconv.ParseUint(from, 10, 32)
-		last, lastErr := strconv.ParseUint(cmp.Or(to, from), 10, 32)
-		if firstErr != nil || lastErr != nil || first > last {
-			It("has valid seeds", func() { Fail(envSeeds + " must list numbers or ranges, for example 7,20-100") })
-			return nil
-		}
-		for seed := first; seed <= last; seed++ {
-			all = append(all, seed)
-		}
-	}
-	return all
-}
-
-var _ = Describe("restore with a random operator", Label("cli", "etcd"), func() {
+var _ = Describe("restore with a random operator", Label("soak"), func() {
 	for _, seed := range seeds("1") {
 		It(fmt.Sprintf("tells the truth, deletes nothing and ends in a verified cluster (seed %d)", seed), func(ctx SpecContext) {
 			o := newOperator(ctx, seed)

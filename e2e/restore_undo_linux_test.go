@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e
 
 import (
@@ -13,7 +15,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/ops/node"
 )
 
-var _ = Describe("undo of a systemd unit", Label("cli", "etcd"), func() {
+var _ = Describe("undo of a systemd unit", func() {
 	It("does not take an active unit for an etcd that has loaded its data", func(ctx SpecContext) {
 		cluster, backup := startOwnCluster(ctx, "a")
 		cluster.stop(ctx)

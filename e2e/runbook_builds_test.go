@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e
 
 import (
@@ -10,7 +12,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
-var _ = Describe("a runbook rehearsal with two etcd builds", Label("cli", "etcd"), func() {
+var _ = Describe("a runbook rehearsal with two etcd builds", func() {
 	It("runs the runbook with the build for the restored cluster", func(ctx SpecContext) {
 		oldBuild := GinkgoT().TempDir()
 		newBuild := GinkgoT().TempDir()

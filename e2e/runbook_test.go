@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e
 
 import (
@@ -9,19 +11,19 @@ import (
 	"regexp"
 	"strings"
 
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
 	"github.com/onsi/gomega/gexec"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	. "github.com/onsi/ginkgo/v2"
-	. "github.com/onsi/gomega"
-
 	"github.com/etcd-drill/etcd-drill/internal/sys/loopback"
+	"github.com/etcd-drill/etcd-drill/internal/sys/needs"
 )
 
 // dataDirFlag matches the --data-dir flag and its value in a shell command.
 var dataDirFlag = regexp.MustCompile(`--data-dir \S+`)
 
-var _ = Describe("the generated restore commands", Label("cli", "etcd"), func() {
+var _ = Describe("the generated restore commands", func() {
 	DescribeTable(
 		"restore the same database that check verified",
 		func(ctx SpecContext, commandsOf func(u user, checked *invocation) string) {
@@ -42,10 +44,10 @@ var _ = Describe("the generated restore commands", Label("cli", "etcd"), func() 
 			hash := must(client.HashKV(ctx, client.Endpoints()[0], int64(member["readAt"].(float64))))
 			Expect(hash.Hash).To(BeEquivalentTo(member["hashKV"]))
 		},
-		Entry("plan.txt", Label("full"), func(_ user, checked *invocation) string {
+		Entry("plan.txt", Label("nightly"), func(_ user, checked *invocation) string {
 			return dataDirFlag.ReplaceAllString(string(must(os.ReadFile(filepath.Join(checked.out, "plan.txt")))), "--data-dir restored")
 		}),
-		Entry("runbook", Label("smoke", "command:runbook"), func(u user, _ *invocation) string {
+		Entry("runbook", Label("command:runbook"), func(u user, _ *invocation) string {
 			skipUnlessLinux() // the script is for etcd's hosts, and uses flock
 			peer := "http://" + must(loopback.FreeAddress(context.Background()))
 			p := u.call("runbook", "backup.db", "--for", "plain", "--member", "a="+peer, "--data-dir", "restored/",
@@ -57,7 +59,7 @@ var _ = Describe("the generated restore commands", Label("cli", "etcd"), func() 
 
 	DescribeTable("recover a TLS cluster in its existing data directories", func(ctx SpecContext, members, argument string) {
 		if argument != "" && exec.CommandContext(ctx, "unshare", "--mount", "true").Run() != nil {
-			Skip("only root can mount a disk")
+			needs.Missing(GinkgoT(), "the permission to mount a disk")
 		}
 		u := processUser()
 		u.env = []string{"PROGRAM=" + suite.program}

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e
 
 import (
@@ -18,6 +20,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/harness/host"
 	"github.com/etcd-drill/etcd-drill/internal/ops/doctor"
+	"github.com/etcd-drill/etcd-drill/internal/sys/needs"
 )
 
 // userWithRestrictedEngine returns a user of --runtime auto whose engine refuses containers with CAP_SYS_ADMIN, as an authorization plugin
@@ -27,7 +30,7 @@ func userWithRestrictedEngine() user {
 	requireEngine()
 	socket, isLocal := strings.CutPrefix(harness.EngineOf(suite.runtime).Host, "unix://")
 	if !isLocal || os.Geteuid() != 0 {
-		Skip("needs root and a local container engine")
+		needs.Missing(GinkgoT(), "root and a local container engine")
 	}
 	engine := &httputil.ReverseProxy{
 		Rewrite: func(r *httputil.ProxyRequest) { r.Out.URL.Scheme, r.Out.URL.Host = "http", "engine" },
@@ -58,7 +61,7 @@ func stderrOf(p *invocation) string {
 	return strings.Join(strings.Fields(string(p.Err.Contents())), " ")
 }
 
-var _ = Describe("--runtime auto on an engine that refuses disk faults", Label("cli", "etcd"), func() {
+var _ = Describe("--runtime auto on an engine that refuses disk faults", func() {
 	const why = "runtime process, because .*CAP_SYS_ADMIN.*authorization denied"
 
 	It("selects local processes in a dry run and in doctor, and says why", func(ctx SpecContext) {
@@ -77,7 +80,7 @@ var _ = Describe("--runtime auto on an engine that refuses disk faults", Label("
 		))
 	})
 
-	It("selects local processes for a rehearsal, and says why", Label("full"), func(ctx SpecContext) {
+	It("selects local processes for a rehearsal, and says why", Label("nightly"), func(ctx SpecContext) {
 		p := userWithRestrictedEngine().rehearse("--fault", "lose-power", "--members", "1")
 		p.expectExit(ctx, 0)
 		Expect(p.report().Runtime.Name).To(BeEquivalentTo(host.Process))

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e
 
 import (
@@ -10,7 +12,7 @@ import (
 	. "github.com/onsi/gomega"
 )
 
-var _ = Describe("the restored copy of a user's backup", Label("cli", "etcd"), func() {
+var _ = Describe("the restored copy of a user's backup", func() {
 	// check runs a check that must pass, and returns the invocation and the member's logs.
 	check := func(ctx SpecContext, u user, flags ...string) (*invocation, string) {
 		backup := u.put("backup.db", must(os.ReadFile(kubernetesBackup)))

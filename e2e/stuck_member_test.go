@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e
 
 import (
@@ -56,7 +58,7 @@ func keepWriting(ctx context.Context, client *clientv3.Client, lease clientv3.Le
 	})
 }
 
-var _ = Describe("a generated running cluster", Label("cli", "etcd"), func() {
+var _ = Describe("a generated running cluster", Label("soak"), func() {
 	// Any 12 consecutive seeds cover every combination.
 	for _, seed := range seeds("7,10") {
 		login := []string{"no login", "password", "certificate"}[seed%3]

@@ -1,5 +1,17 @@
+//go:build e2e
+
 // Package e2e checks that etcd-drill detects problems: it sabotages real drills, runs the binary as a user would, and looks for leaked
 // resources. The package contains only tests.
+//
+// A spec without one of these labels runs in CI:
+//
+//	nightly      a fixed variant of a spec that CI runs
+//	kubernetes   needs a kube-apiserver
+//
+// The files *_soak_test.go have the searches and the exhaustive sweeps, with the label soak. Those that inject defects into etcd also have
+// the label defects. A seeded spec in another file has the label soak too, so that make soak runs it with more seeds.
+//
+// The labels command:NAME and condition:NAME let coverage_test.go check that CI runs every command and every condition of diagnose.
 package e2e
 
 import (
@@ -19,6 +31,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/host"
 	"github.com/etcd-drill/etcd-drill/harness/release"
 	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
+	"github.com/etcd-drill/etcd-drill/internal/sys/needs"
 	"github.com/etcd-drill/etcd-drill/internal/sys/specpreview"
 	"github.com/etcd-drill/etcd-drill/internal/sys/userdir"
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
@@ -38,7 +51,13 @@ const specTimeout = 15 * time.Minute
 
 const envEtcd = "ETCD_DRILL_ETCD"
 
+// envProgram is the path of an etcd-drill binary to test. If it is not set, the suite builds one.
+const envProgram = "ETCD_DRILL_PROGRAM"
+
 const suiteName = "e2e"
+
+// inCI is the label filter for the specs that CI runs. It is the default.
+const inCI = "!nightly && !kubernetes"
 
 // TestMain runs the suite, lists its specs, or acts as the broken etcdutl if the wrapper script from brokenBuild started the test binary.
 func TestMain(m *testing.M) {
@@ -63,8 +82,8 @@ func exitOnError(err error, code int) {
 
 func TestE2E(t *testing.T) {
 	config, _ := GinkgoConfiguration()
-	if testing.Short() {
-		config.LabelFilter = cmp.Or(config.LabelFilter, "smoke")
+	if config.LabelFilter == "" && len(config.FocusStrings) == 0 && len(config.FocusFiles) == 0 {
+		config.LabelFilter = inCI
 	}
 	binary, err := os.Executable()
 	if err != nil {
@@ -73,11 +92,6 @@ func TestE2E(t *testing.T) {
 	if suite.preview, err = specpreview.List(t.Context(), binary, config); err != nil {
 		t.Fatal(err)
 	}
-	skip, err := otherShares(suite.preview, os.Getenv(envShare))
-	if err != nil {
-		t.Fatal(err)
-	}
-	config.SkipStrings = append(config.SkipStrings, skip...)
 	RunSpecs(t, suiteName, config, AroundNode(func(ctx context.Context, body func(context.Context)) {
 		ctx, cancel := context.WithTimeout(ctx, specTimeout)
 		defer cancel()
@@ -85,15 +99,10 @@ func TestE2E(t *testing.T) {
 	}))
 }
 
-// Build the binary once and choose one runtime for all specs. If a requested container engine is unreachable, the suite fails, because a
+// Provide the binary once and choose one runtime for all specs. If a requested container engine is unreachable, the suite fails, because a
 // skipped suite would look like a passing one.
 var _ = SynchronizedBeforeSuite(func() []byte {
-	const path = "github.com/etcd-drill/etcd-drill/cmd/etcd-drill"
-	static := []string{"CGO_ENABLED=0"} // a static binary also runs in an empty image
-	program, err := gexec.BuildWithEnvironment(path, static, "-trimpath", "-ldflags=-s -w")
-	DeferCleanup(gexec.CleanupBuildArtifacts)
-	Expect(err).NotTo(HaveOccurred())
-	return []byte(program)
+	return []byte(provideProgram())
 }, func(ctx SpecContext, program []byte) {
 	suite.program = string(program)
 	temp, err := os.MkdirTemp("", "etcd-drill-e2e-")
@@ -110,6 +119,19 @@ var _ = SynchronizedBeforeSuite(func() []byte {
 	_, err = suite.runtime.Prepare(ctx, "") // building etcd must not count against the first spec
 	Expect(err).NotTo(HaveOccurred())
 })
+
+// provideProgram returns the path of the binary under test. It is alone in its directory, which some specs put in $PATH.
+func provideProgram() string {
+	GinkgoHelper()
+	if given := os.Getenv(envProgram); given != "" {
+		program := filepath.Join(GinkgoT().TempDir(), "etcd-drill")
+		Expect(os.WriteFile(program, must(os.ReadFile(given)), 0o755)).To(Succeed())
+		return program
+	}
+	DeferCleanup(gexec.CleanupBuildArtifacts)
+	static := []string{"CGO_ENABLED=0"} // a static binary also runs in an empty image
+	return must(gexec.BuildWithEnvironment("github.com/etcd-drill/etcd-drill/cmd/etcd-drill", static, "-trimpath", "-ldflags=-s -w"))
+}
 
 // Remove each spec's files after its other cleanups. Together, the long specs write tens of gigabytes.
 var _ = BeforeEach(OncePerOrdered, func() {
@@ -146,11 +168,19 @@ func etcdOn(choice host.Choice) string {
 	return suite.etcd
 }
 
-// requireEngine skips the spec if the suite runs without a container engine.
+// requireEngine ends the spec if the suite runs without a container engine.
 func requireEngine() {
 	GinkgoHelper()
 	if suite.runtime.Name() != string(host.Docker) {
-		Skip("needs a container engine: " + cmp.Or(suite.runtime.Why, "ETCD_DRILL_RUNTIME selects a different runtime"))
+		needs.Missing(GinkgoT(), "a container engine: "+cmp.Or(suite.runtime.Why, "ETCD_DRILL_RUNTIME selects a different runtime"))
+	}
+}
+
+// require ends the spec if err says why the machine lacks what the spec needs.
+func require(what string, err error) {
+	GinkgoHelper()
+	if err != nil {
+		needs.Missing(GinkgoT(), what+": "+err.Error())
 	}
 }
 

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package e2e
 
 import (
@@ -10,7 +12,7 @@ import (
 	. "github.com/onsi/gomega"
 )
 
-var _ = Describe("docs/tutorial.md", Label("cli", "etcd", "full"), func() {
+var _ = Describe("docs/tutorial.md", Label("nightly"), func() {
 	It("has commands that give the results that it shows", func(ctx SpecContext) {
 		// block matches commands, and the output that the page shows for them.
 		block := regexp.MustCompile("(?s)```sh\n(.*?)```\n(?:\n```text\n(.*?)```)?")

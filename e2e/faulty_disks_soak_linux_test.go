@@ -1,0 +1,30 @@
+//go:build e2e && soak
+
+package e2e
+
+import (
+	"os/exec"
+	"path/filepath"
+	"strings"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/etcd-drill/etcd-drill/harness/host"
+	"github.com/etcd-drill/etcd-drill/internal/act/readiness"
+	"github.com/etcd-drill/etcd-drill/internal/verdict"
+)
+
+var _ = Describe("disk faults", Label("soak", "defects"), func() {
+	It("reveal in containers that etcd does not sync its WAL", func(ctx SpecContext) {
+		u := userWithDiskFaults(host.Docker)
+		image := "etcd-drill-defect:" + strings.ToLower(filepath.Base(u.home))
+		load := exec.CommandContext(ctx, "sh", "-c", `tar -chC "$0" . | docker import -c "ENV PATH=/ DEFECT=log-not-synced" - "$1"`,
+			etcdWithDefects(ctx), image)
+		Expect(load.Run()).To(Succeed())
+		DeferCleanup(func(ctx SpecContext) { askEngine(ctx, "rmi", image) })
+		p := u.run("rehearse", "--etcd", image, "--fault", "lose-power", "--lose", "all", "--recovery", "restart", "--keys", "800")
+		p.expectExit(ctx, 1)
+		Expect(p.report().Verdict.Findings).To(ContainElement(findingOf("", wantFinding{verdict.Lost, readiness.ErrLostWAL.Error()})))
+	})
+})
