@@ -30,7 +30,7 @@ var _ = Describe("backup age", func() {
 		Expect(*result.Targets[0].Measured).To(BeNumerically(">=", 12*time.Hour))
 	})
 
-	It("fails a directory whose daily backups have stopped", func(ctx SpecContext) {
+	It("fails a directory whose daily backups have stopped", Label("nightly"), func(ctx SpecContext) {
 		u := processUser()
 		dir := filepath.Dir(tempPath("backups"))
 		cluster, backup := startOwnCluster(ctx, "a")

@@ -16,8 +16,8 @@ import (
 // checkLine matches a row of the table in docs/backup-formats.md and captures its command.
 var checkLine = regexp.MustCompile("(?m)^\\|.*\\| `(.*etcd-drill check .*)` \\|$")
 
-var _ = Describe("docs/backup-formats.md", func() {
-	It("has a working check command for each backup tool", Label("nightly"), func(ctx SpecContext) {
+var _ = Describe("docs/backup-formats.md", Label("nightly"), func() {
+	It("has a working check command for each backup tool", func(ctx SpecContext) {
 		u := processUser()
 		good := must(os.ReadFile(kubernetesBackup))
 		truncated := good[:len(good)/2]

@@ -19,8 +19,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/needs"
 )
 
-var _ = Describe("backup on a member's host", func() {
-	It("leaves the member its disk space for 30 jobs, and recovers from a shortage by itself", Label("nightly"), func(ctx SpecContext) {
+var _ = Describe("backup on a member's host", Label("nightly"), func() {
+	It("leaves the member its disk space for 30 jobs, and recovers from a shortage by itself", func(ctx SpecContext) {
 		a := newOwnCluster(ctx, "http", "a")[0]
 		mountForSpec("tmpfs", a.home, "tmpfs", "size=950m,mode=700")
 		a.start()
@@ -85,7 +85,7 @@ var _ = Describe("backup on a member's host", func() {
 		must(client.Put(ctx, "small", "value"))
 	})
 
-	It("recognizes its member under a new host name, but not another with the same ID and data", Label("nightly"), func(ctx SpecContext) {
+	It("recognizes its member under a new host name, but not another with the same ID and data", func(ctx SpecContext) {
 		if exec.Command("unshare", "--uts", "true").Run() != nil {
 			needs.Missing(GinkgoT(), "the permission to change the host name")
 		}

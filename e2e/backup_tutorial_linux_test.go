@@ -32,7 +32,7 @@ esac
 `
 
 var _ = Describe("docs/backup.md", func() {
-	It("leads to verified backups, an uploaded copy and metrics", func(ctx SpecContext) {
+	It("leads to verified backups, an uploaded copy and metrics", Label("nightly"), func(ctx SpecContext) {
 		cluster := newOwnCluster(ctx, "http", "a")
 		a := newUnit(cluster[0])
 		a.systemctl("start")

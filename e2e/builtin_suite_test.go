@@ -12,7 +12,7 @@ import (
 )
 
 // scenarios/builtin_suite_test.go runs every file that needs only one build.
-var _ = Describe("the built-in suite", func() {
+var _ = Describe("the built-in suite", Label("nightly"), func() {
 	It("runs one of its files with etcd's assertions", func(ctx SpecContext) {
 		p := processUser().run("rehearse", "--scenario", "builtin/first-snapshot.yaml")
 		p.expectExit(ctx, 0)
@@ -22,7 +22,7 @@ var _ = Describe("the built-in suite", func() {
 		Expect(p.report().Clients.Ordinary).To(BeNil())
 	})
 
-	It("passes an upgrade in place", Label("nightly"), func(ctx SpecContext) {
+	It("passes an upgrade in place", func(ctx SpecContext) {
 		p := processUser().run("rehearse", "--scenario", "builtin/upgrade/in-place.yaml", "--etcd", "3.6,3.7")
 		p.expectExit(ctx, 0)
 		p.expectNothingLeft(ctx)

@@ -57,7 +57,7 @@ var _ = Describe("check", func() {
 		}
 	})
 
-	It("restores a compressed backup from standard input with TLS, a bumped revision and its original member count", func(ctx SpecContext) {
+	It("restores a compressed, piped backup with TLS, a bump and its original member count", Label("nightly"), func(ctx SpecContext) {
 		u.stdin = bytes.NewReader(gzipped(good))
 		p := u.run("check", "-", "--tls", "--bump-revision", "1000000000", "-w", "json")
 		p.expectExit(ctx, 0)
@@ -67,7 +67,7 @@ var _ = Describe("check", func() {
 		expectNoCopies(p.out)
 	})
 
-	It("restores users, leases and an alarm, and prints no value", func(ctx SpecContext) {
+	It("restores users, leases and an alarm, and prints no value", Label("nightly"), func(ctx SpecContext) {
 		const secret = "planted-value"
 		cluster := startCluster(ctx, drill.Spec{Members: 1, Auth: true})
 		client := cluster.client(ctx)
@@ -97,7 +97,7 @@ var _ = Describe("check", func() {
 		Expect(string(must(os.ReadFile(summary)))).To(And(ContainSubstring("etcd-drill"), Not(ContainSubstring(secret))))
 	})
 
-	It("restores a data directory", func(ctx SpecContext) {
+	It("restores a data directory", Label("nightly"), func(ctx SpecContext) {
 		u = processUser() // its data directories are on the local file system
 		first := u.run("check", u.put("backup.db", good), "--keep", "all")
 		first.expectExit(ctx, 0)

@@ -19,8 +19,8 @@ func runStepsAsRoot(steps string, args ...string) *invocation {
 	return processUser().runSteps(steps, args...)
 }
 
-var _ = Describe("the clients' figures", func() {
-	It("include a failover that the last step causes while a member is slow", Label("nightly"), func(ctx SpecContext) {
+var _ = Describe("the clients' figures", Label("nightly"), func() {
+	It("include a failover that the last step causes while a member is slow", func(ctx SpecContext) {
 		p := runStepsAsRoot("slow-disk: {members: follower, delay: 5ms}; partition: leader", "--rto", "800ms")
 		p.expectExit(ctx, 1)
 		Expect(p.report().Clients.Elected).NotTo(BeEmpty())
@@ -34,20 +34,20 @@ var _ = Describe("the clients' figures", func() {
 		Expect(p.report().Spec.EtcdFlags).To(ConsistOf("quota-backend-bytes=2000000"))
 	})
 
-	It("count slow writes as latency, and not as a gap", Label("nightly"), func(ctx SpecContext) {
+	It("count slow writes as latency, and not as a gap", func(ctx SpecContext) {
 		p := runStepsAsRoot("slow-network: {members: all, delay: 600ms}; wait: 15s; expect: writes", "--rto", "8s",
 			"--etcd-flag", "election-timeout=5000", "--etcd-flag", "heartbeat-interval=500")
 		p.expectExit(ctx, 0)
 		Expect(p.report().Scenario.Steps[1].Clients.MedianLatency).To(BeNumerically(">", time.Second))
 	})
 
-	It("include the wait steps of an outage", Label("nightly"), func(ctx SpecContext) {
+	It("include the wait steps of an outage", func(ctx SpecContext) {
 		p := processUser().runSteps("kill: all; wait: 8s; heal: all", "--members", "1")
 		p.expectExit(ctx, 0)
 		Expect(p.report().Clients.LongestGap.Duration).To(BeNumerically(">", 8*time.Second))
 	})
 
-	It("show that an ordinary client keeps using an isolated leader", Label("nightly"), func(ctx SpecContext) {
+	It("show that an ordinary client keeps using an isolated leader", func(ctx SpecContext) {
 		p := runStepsAsRoot("partition: leader; wait: 15s", "--auth")
 		p.expectExit(ctx, 0)
 		clients := p.report().Clients
@@ -56,7 +56,7 @@ var _ = Describe("the clients' figures", func() {
 		Expect(string(p.Out.Contents())).To(MatchRegexp(`failed, for at least \S+ after step 1 \(partition: leader\)`))
 	})
 
-	It("follow the members with the ordinary client", Label("nightly"), func(ctx SpecContext) {
+	It("follow the members with the ordinary client", func(ctx SpecContext) {
 		p := processUser().runSteps("add: m2; add: m3; remove: m1; wait: 12s", "--members", "1")
 		p.expectExit(ctx, 0)
 		// Until the election, the members forward writes to the removed leader. Those fail only when they time out.

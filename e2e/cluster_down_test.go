@@ -142,7 +142,7 @@ func keysAndValues(ctx context.Context, client *clientv3.Client) map[string]stri
 	return pairs
 }
 
-var _ = Describe("docs/cluster-down.md", func() {
+var _ = Describe("docs/cluster-down.md", Label("nightly"), func() {
 	It("restarts the members, and then replaces one", func(ctx SpecContext) {
 		hosts := startHosts(ctx)
 		failed := hosts[2]

@@ -28,7 +28,7 @@ func (o *outage) restoreByHand(ctx context.Context, h *unitNode) {
 		"--data-dir", h.dataDir, "--initial-cluster", o.cluster.memberList(), "--initial-advertise-peer-urls", h.peerURL}, " ")))
 }
 
-var _ = Describe("diagnose of a member's files", func() {
+var _ = Describe("diagnose of a member's files", Label("nightly"), func() {
 	It("saves the data of a pod whose files have been replaced", func(ctx SpecContext) {
 		o := startOutage(ctx, newOwnCluster(ctx, "http", "a"))
 		a := o.hosts[0]
@@ -60,23 +60,23 @@ var _ = Describe("diagnose of a member's files", func() {
 		Expect(o.transcript.String()).NotTo(ContainSubstring("Start it."))
 		o.expectLoss(ctx, nothingWithoutRestore)
 	},
-		Entry("whose database has been replaced while it runs", Label("nightly"), func(_ context.Context, o *outage, h *unitNode) {
+		Entry("whose database has been replaced while it runs", func(_ context.Context, o *outage, h *unitNode) {
 			Expect(os.Remove(filepath.Join(h.dataDir, "member/snap/db"))).To(Succeed())
 			h.put("data/member/snap/db", must(os.ReadFile(o.backup)))
 		}),
-		Entry("whose WAL has been deleted while it runs", Label("nightly"), func(_ context.Context, _ *outage, h *unitNode) {
+		Entry("whose WAL has been deleted while it runs", func(_ context.Context, _ *outage, h *unitNode) {
 			Expect(os.RemoveAll(filepath.Join(h.dataDir, "member/wal"))).To(Succeed())
 		}),
-		Entry("whose directory has been moved while it runs", Label("nightly"), func(_ context.Context, _ *outage, h *unitNode) {
+		Entry("whose directory has been moved while it runs", func(_ context.Context, _ *outage, h *unitNode) {
 			Expect(os.Rename(h.dataDir, h.dataDir+".bak")).To(Succeed())
 		}),
-		Entry("that has been stopped and restored with its old IDs", Label("nightly"), func(ctx context.Context, o *outage, h *unitNode) {
+		Entry("that has been stopped and restored with its old IDs", func(ctx context.Context, o *outage, h *unitNode) {
 			h.systemctl("stop")
 			o.restoreByHand(ctx, h)
 		}),
 	)
 
-	It("restores a cluster whose files have all been replaced", Label("nightly"), func(ctx SpecContext) {
+	It("restores a cluster whose files have all been replaced", func(ctx SpecContext) {
 		o := startOutage(ctx, newOwnCluster(ctx, "http", "a", "b", "c"))
 		o.underLoad(ctx, func() {})
 		for _, h := range o.hosts {
@@ -100,7 +100,7 @@ var _ = Describe("diagnose of a member's files", func() {
 		o.expectLoss(ctx, nothingWithoutRestore)
 	})
 
-	It("clears the alarm of an embedded member that has exited", Label("nightly"), func(ctx SpecContext) {
+	It("clears the alarm of an embedded member that has exited", func(ctx SpecContext) {
 		cluster := newOwnCluster(ctx, "http", "a")
 		a := cluster[0]
 		a.flags = append(a.flags, "--backend-batch-interval=1h") // the alarm reaches only the WAL

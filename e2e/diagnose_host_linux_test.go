@@ -95,7 +95,7 @@ var _ = Describe("diagnose", func() {
 		Expect(filepath.Glob(filepath.Join(a.home, "backups", "*.db*"))).To(BeEmpty())
 	})
 
-	It("contacts no address in the files that --data-dir specifies", func(ctx SpecContext) {
+	It("contacts no address in the files that --data-dir specifies", Label("nightly"), func(ctx SpecContext) {
 		o := startOutage(ctx, newOwnCluster(ctx, "http", "a", "b"))
 		o.hosts[0].systemctl("stop")
 		d := o.diagnose(ctx, "a", "etcd-drill diagnose --data-dir "+o.hosts[0].dataDir)
@@ -129,7 +129,7 @@ var _ = Describe("diagnose", func() {
 		Expect(a.isLearner(ctx)).To(BeFalse())
 	})
 
-	It("recovers a Docker volume as the manual says", func(ctx SpecContext) {
+	It("recovers a Docker volume as the manual says", Label("nightly"), func(ctx SpecContext) {
 		requireEngine()
 		needs.Root(GinkgoT())
 		a := newOwnCluster(ctx, "http", "a")[0]

@@ -21,9 +21,9 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/ops/diagnose"
 )
 
-var _ = Describe("diagnose", func() {
+var _ = Describe("diagnose", Label("nightly"), func() {
 	It("adds a removed member to the first node, which has the IDs that it would get if it restarted empty",
-		Label("nightly"), func(ctx SpecContext) {
+		func(ctx SpecContext) {
 			plan := outagePlan{Voters: 2, Formation: oneByOne, History: young, Backup: never, Faults: []plannedFault{{remove, []int{1}}}}
 			g := plan.start(ctx, rand.New(rand.NewPCG(1, 0)))
 			g.injectFaults(ctx)
@@ -33,7 +33,7 @@ var _ = Describe("diagnose", func() {
 			g.expectMembers(ctx, g.hosts)
 		})
 
-	DescribeTable("adds a removed member to one voter that has a learner", Label("nightly"), func(ctx SpecContext, more ...plannedFault) {
+	DescribeTable("adds a removed member to one voter that has a learner", func(ctx SpecContext, more ...plannedFault) {
 		plan := outagePlan{Voters: 2, HasLearner: true, Formation: atOnce, History: young, Backup: never}
 		plan.Faults = append([]plannedFault{{remove, []int{0}}}, more...)
 		g := plan.start(ctx, rand.New(rand.NewPCG(1, 0)))
@@ -53,7 +53,7 @@ var _ = Describe("diagnose", func() {
 		Expect(d.Steps[0].Text).To(MatchRegexp(`process \d+ \(flock\) has locked`))
 	})
 
-	It("replaces a pod of a StatefulSet as the manual says", Label("nightly"), func(ctx SpecContext) {
+	It("replaces a pod of a StatefulSet as the manual says", func(ctx SpecContext) {
 		o := startOutage(ctx, newOwnCluster(ctx, "http", "etcd-0", "etcd-1", "etcd-2"))
 		healthy, lost := o.hosts[0], o.hosts[2]
 		id := identity.MemberID(must(lost.client(ctx).Get(ctx, "first")).Header.MemberId)

@@ -19,7 +19,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/loopback"
 )
 
-var _ = Describe("diagnose in a generated outage", Label("soak"), func() {
+var _ = Describe("diagnose in a generated outage", Label("nightly", "soak"), func() {
 	for _, seed := range seeds("1") {
 		It(fmt.Sprintf("breaks no rule and loses no recoverable write (seed %d)", seed), func(ctx SpecContext) {
 			random := rand.New(rand.NewPCG(seed, 0))

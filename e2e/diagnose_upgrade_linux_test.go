@@ -57,8 +57,8 @@ func (o *outage) expectKeysOnEveryHost(ctx context.Context) {
 	Expect(o.lostWrites(ctx)).To(BeEmpty()) // it also compares the members' keys
 }
 
-var _ = Describe("diagnose after an upgrade", func() {
-	It("has the cluster's version installed on a host that was rolled back", Label("nightly"), func(ctx SpecContext) {
+var _ = Describe("diagnose after an upgrade", Label("nightly"), func() {
+	It("has the cluster's version installed on a host that was rolled back", func(ctx SpecContext) {
 		cluster := newOwnCluster(ctx, "http", "a", "b", "c")
 		for _, n := range cluster {
 			n.install(ctx, "3.5")

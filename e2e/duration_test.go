@@ -55,7 +55,7 @@ var _ = Describe("rehearse --duration", func() {
 		Expect(summaryOf(p).Exploration.Findings).To(HaveLen(1))
 	})
 
-	It("stops at the first failure, and prints a command that replays it", func(ctx SpecContext) {
+	It("stops at the first failure, and prints a command that replays it", Label("nightly"), func(ctx SpecContext) {
 		p := processUser().run("rehearse", shortRehearsal("--duration", "1h", "--members", "1", "--keys", "300", "--max-lost", "0")...)
 		p.expectExit(ctx, 1)
 		summary := summaryOf(p)
@@ -89,13 +89,13 @@ var _ = It("fences a removed member that has a certificate for its old address",
 	newUser().run("rehearse", strings.Fields("--tls --recovery replace --keys 100 --workers 4")...).expectExit(ctx, 0)
 })
 
-var _ = DescribeTable("rehearse --history passes",
+var _ = DescribeTable("rehearse --history passes", Label("nightly"),
 	func(ctx SpecContext, flags string) {
 		p := processUser().run("rehearse", strings.Fields("--keys 300 --workers 8 "+flags)...)
 		p.expectExit(ctx, 0)
 		p.expectNothingLeft(ctx)
 	},
-	Entry("with every episode and a forced new cluster", Label("nightly"),
+	Entry("with every episode and a forced new cluster",
 		"--history alarms,users,downgrade,promote,replace,learner,restart --auth --recovery force-new-cluster --survivors kill --load idle"),
 	Entry("with one member", "--members 1 --history alarms,users,promote,restart --lose all --recovery restart"),
 )

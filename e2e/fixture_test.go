@@ -81,7 +81,7 @@ func goBlock(page, text string) []byte {
 }
 
 var _ = Describe("the fixture module", func() {
-	Context("in a module with etcd client 3.5.5", Ordered, ContinueOnFailure, func() {
+	Context("in a module with etcd client 3.5.5", Label("nightly"), Ordered, ContinueOnFailure, func() {
 		var tests string
 		var before, after []string // the Go version, and all module versions
 
@@ -163,7 +163,7 @@ func (r testRun) expectPytestResult(test string, want report.Result) {
 	Expect(stored.Result()).To(Equal(want), test)
 }
 
-var _ = Describe("the pytest example", func() {
+var _ = Describe("the pytest example", Label("nightly"), func() {
 	It("passes its test, explains a failed one, and survives a skip and a fork", func(ctx SpecContext) {
 		run := runPytest(ctx, 1, "-k", "not test_rare")
 		for _, want := range []string{
@@ -177,7 +177,7 @@ var _ = Describe("the pytest example", func() {
 		run.expectPytestResult("test_fork", report.Passed)
 	})
 
-	It("cleans up after an expected failure, errors and an interrupt", Label("nightly"), func(ctx SpecContext) {
+	It("cleans up after an expected failure, errors and an interrupt", func(ctx SpecContext) {
 		run := runPytest(ctx, 2, "-k", "test_rare")
 		for _, want := range []string{
 			`ERROR \S*test_locked_out`, `has enabled authentication`, `ERROR \S*test_other_fixture`, `KeyboardInterrupt`,

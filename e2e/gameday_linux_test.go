@@ -10,7 +10,7 @@ import (
 	"github.com/onsi/gomega/gbytes"
 )
 
-var _ = Describe("a player's shell", func() {
+var _ = Describe("a player's shell", Label("nightly"), func() {
 	It("exits when the game day ends, and leaves no stopped job in the terminal", func(ctx SpecContext) {
 		u := processUser()
 		game := u.run("gameday", "--within", "1s")

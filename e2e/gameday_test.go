@@ -162,7 +162,7 @@ var _ = Describe("check --restored", func() {
 		p.expectExit(ctx, 1)
 	})
 
-	It("finds members that were restored from a newer backup than the given one", func(ctx SpecContext) {
+	It("finds members that were restored from a newer backup than the given one", Label("nightly"), func(ctx SpecContext) {
 		old := startCluster(ctx, drill.Spec{Members: 3})
 		old.put(ctx, map[string]string{"/a": "1"})
 		first := old.snapshot(ctx)
@@ -174,7 +174,7 @@ var _ = Describe("check --restored", func() {
 		Expect(p.report().Runbook.Ahead).To(ConsistOf("m2", "m3"))
 	})
 
-	DescribeTable("compares a cluster that was restored from a different backup",
+	DescribeTable("compares a cluster that was restored from a different backup", Label("nightly"),
 		func(ctx SpecContext, bump uint64, restoreNewer bool, code int) {
 			old := startCluster(ctx, drill.Spec{Members: 1})
 			old.put(ctx, map[string]string{"/a": "1", "/b": "2", "/c": "3"})
@@ -193,9 +193,9 @@ var _ = Describe("check --restored", func() {
 			p.expectExit(ctx, code)
 		},
 		Entry("older: data is missing", uint64(0), false, 1),
-		Entry("older, with a bumped revision", Label("nightly"), uint64(1_000_000), false, 1),
-		Entry("newer: it contains all data of the given backup", Label("nightly"), uint64(0), true, 0),
-		Entry("newer, with a bumped revision", Label("nightly"), uint64(1_000_000), true, 1),
+		Entry("older, with a bumped revision", uint64(1_000_000), false, 1),
+		Entry("newer: it contains all data of the given backup", uint64(0), true, 0),
+		Entry("newer, with a bumped revision", uint64(1_000_000), true, 1),
 	)
 
 	It("counts the unchanged keys of a cluster that was compacted since the restore", Label("nightly"), func(ctx SpecContext) {
@@ -229,7 +229,7 @@ var _ = Describe("check --restored", func() {
 		p.expectExit(ctx, 0)
 	})
 
-	It("has no verdict on the cluster that the backup was saved from", Label("nightly"), func(ctx SpecContext) {
+	It("has no verdict on the cluster that the backup was saved from", func(ctx SpecContext) {
 		cluster := startCluster(ctx, drill.Spec{Members: 1})
 		cluster.put(ctx, map[string]string{"/a": "1", "/b": "2"})
 		url := cluster.endpoints(ctx)[0]

@@ -40,7 +40,7 @@ var _ = Describe("the Go test on a page", func() {
 		Expect(string(session.Out.Contents())).To(ContainSubstring(output))
 	},
 		Entry(nil, "docs/ginkgo.md", ""),
-		Entry(nil, "e2e/consumer/restores_test.go", ""),
+		Entry(nil, Label("nightly"), "e2e/consumer/restores_test.go", ""),
 		Entry(nil, Label("nightly"), "docs/application.md", "--- PASS: TestRestore"),
 	)
 })

@@ -95,7 +95,7 @@ func handovers() map[string]handover {
 }
 
 // Every feature runs with a proxy in the environment, which must not receive any request.
-var _ = Describe("another program reaches the cluster", func() {
+var _ = Describe("another program reaches the cluster", Label("nightly"), func() {
 	for feature, run := range handovers() {
 		for _, runtime := range []host.Choice{host.Docker, host.Process} {
 			for suffix, args := range map[string][]string{"": nil, ", TLS": {"--tls"}} {

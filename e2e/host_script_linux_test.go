@@ -82,11 +82,11 @@ exits 64 check backup.db --runbook ./harmless.sh
 		))
 	})
 
-	It("is not the only risk, so any other script runs only if a comment confirms it", func(ctx SpecContext) {
+	It("is not the only risk, so any other script runs only if a comment confirms it", Label("nightly"), func(ctx SpecContext) {
 		Expect(onHostWithOwnEtcd(ctx, "exits 1 check backup.db --runbook ./confirmed.sh")).To(ContainSubstring("started with /"))
 	})
 
-	It("may leave a share mounted, which is named and not emptied", func(ctx SpecContext) {
+	It("may leave a share mounted, which is named and not emptied", Label("nightly"), func(ctx SpecContext) {
 		Expect(onHostWithOwnEtcd(ctx, `
 mkdir share; cp backup.db share
 printf '#!/bin/sh\nmkdir $DRILL_STORE/share; mount --bind /run/work/share $DRILL_STORE/share; exit 1\n' >save.sh; chmod +x save.sh

@@ -23,7 +23,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/needs"
 )
 
-var _ = Describe("the container image", func() {
+var _ = Describe("the container image", Label("nightly"), func() {
 	It("contains only the binary, and checks a backup as the file's owner", func(ctx SpecContext) {
 		requireEngine()
 		socket, group := engineSocket() // ends the spec if the engine is remote and cannot mount local directories

@@ -10,7 +10,7 @@ import (
 	. "github.com/onsi/gomega"
 )
 
-var _ = Describe("--label", func() {
+var _ = Describe("--label", Label("nightly"), func() {
 	It("is stored with a run that passes without a restore", func(ctx SpecContext) {
 		u := processUser()
 		p := u.run("rehearse", "--members", "1", "--lose", "all", "--recovery", "restart", "--keys", "100", "--workers", "4",

@@ -87,7 +87,7 @@ var _ = Describe("restore-corrupt with the user's commands", func() {
 		Entry("has no verdict if the largest file is not needed", Label("nightly"),
 			savePlain+`; head -c 9000000 /dev/zero >"$DRILL_STORE/volume"`, restore, 2,
 			`the file "volume", so the corrupt part of that file was not needed`),
-		Entry("has no verdict after a timeout", savePlain, givesUp, 2, "is not a refusal"),
+		Entry("has no verdict after a timeout", Label("nightly"), savePlain, givesUp, 2, "is not a refusal"),
 		Entry("has no verdict if the script always fails", Label("nightly"), savePlain, "exit 1", 2, "refused an intact copy"),
 	)
 })

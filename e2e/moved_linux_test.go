@@ -64,7 +64,7 @@ func (o *outage) diagnoseMoved(ctx context.Context, host string) (d diagnose.Dia
 	return d
 }
 
-var _ = Describe("after all members have got new addresses", func() {
+var _ = Describe("after all members have got new addresses", Label("nightly"), func() {
 	DescribeTable("diagnose's advice recovers every write", func(ctx SpecContext, settings func(*outage, *unitNode) []string) {
 		o := startMoved(ctx, settings)
 		var d diagnose.Diagnosis
@@ -90,10 +90,10 @@ var _ = Describe("after all members have got new addresses", func() {
 		o.expectLoss(ctx, nothing)
 	},
 		Entry("with an updated --initial-cluster", listed),
-		Entry("with the old --initial-cluster", Label("nightly"), advertised),
+		Entry("with the old --initial-cluster", advertised),
 	)
 
-	It("diagnose finds a member that still advertises its old address", Label("nightly"), func(ctx SpecContext) {
+	It("diagnose finds a member that still advertises its old address", func(ctx SpecContext) {
 		o := startMoved(ctx, func(*outage, *unitNode) []string { return nil })
 		Expect(o.paste(ctx, "a", alternative(o.diagnoseMoved(ctx, "a"), "rchive them").Script)).To(BeTrue())
 	})

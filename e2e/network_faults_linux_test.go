@@ -16,26 +16,26 @@ var _ = Describe("network faults with local processes", func() {
 	}
 	runbook := func() []string { return []string{"--runbook", absolute(filepath.Join(runbooks, "restore.sh"))} }
 
-	DescribeTable("pass a rehearsal",
+	DescribeTable("pass a rehearsal", Label("nightly"),
 		func(ctx SpecContext, flags string) {
 			p := rehearse(flags)
 			p.expectExit(ctx, 0)
 			p.expectNothingLeft(ctx)
 		},
-		Entry("when a partition heals", Label("nightly"), "--fault partition --recovery restart"),
-		Entry("when a partition on a slow network heals", Label("nightly"), "--fault partition,slow-network --recovery restart --tls"),
-		Entry("when a partitioned cluster of five is restored", Label("nightly"), "--fault partition --members 5 --lose 4 --tls"),
-		Entry("when an isolated member is replaced", Label("nightly"), "--fault isolate,kill --lose minority --recovery replace --auth"),
+		Entry("when a partition heals", "--fault partition --recovery restart"),
+		Entry("when a partition on a slow network heals", "--fault partition,slow-network --recovery restart --tls"),
+		Entry("when a partitioned cluster of five is restored", "--fault partition --members 5 --lose 4 --tls"),
+		Entry("when an isolated member is replaced", "--fault isolate,kill --lose minority --recovery replace --auth"),
 	)
 
-	DescribeTable("leave the members' URLs to a runbook",
+	DescribeTable("leave the members' URLs to a runbook", Label("nightly"),
 		func(ctx SpecContext, fault string) {
 			p := rehearse("--fault "+fault, runbook()...)
 			p.expectExit(ctx, 0)
 			p.expectNothingLeft(ctx)
 		},
 		Entry("after an isolation", "isolate,kill"),
-		Entry("after a slow network", Label("nightly"), "slow-network,kill"),
+		Entry("after a slow network", "slow-network,kill"),
 	)
 
 	It("are refused if they would last while a runbook starts members", func(ctx SpecContext) {

@@ -14,7 +14,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/loopback"
 )
 
-var _ = Describe("observe of a cluster in externally managed containers", func() {
+var _ = Describe("observe of a cluster in externally managed containers", Label("nightly"), func() {
 	It("verifies a restore by an independent script", func(ctx SpecContext) {
 		requireEngine()
 		image := newImage()

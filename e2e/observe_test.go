@@ -36,7 +36,7 @@ var _ = Describe("observe", func() {
 		Expect(string(again.Err.Contents())).To(ContainSubstring("verdict from the evidence: intact, same as the stored verdict"))
 	})
 
-	It("removes its own keys after Ctrl-C, as well as the keys of a killed observer", func(ctx SpecContext) {
+	It("removes its own keys after Ctrl-C, as well as the keys of a killed observer", Label("nightly"), func(ctx SpecContext) {
 		f := newExternalCluster(ctx)
 		u := newUser()
 		f.observe(ctx, u, f.urls()).Kill().Wait(specTimeout)

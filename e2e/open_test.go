@@ -114,7 +114,7 @@ var _ = Describe("open", func() {
 		Expect(digest(backup)).To(Equal(before))
 	})
 
-	It("keeps leases and their keys after their TTL", func(ctx SpecContext) {
+	It("keeps leases and their keys after their TTL", Label("nightly"), func(ctx SpecContext) {
 		const ttl = 10 // long enough to save the snapshot on a busy machine
 		cluster := startCluster(ctx, drill.Spec{Members: 1})
 		client := cluster.client(ctx)

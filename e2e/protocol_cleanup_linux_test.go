@@ -56,7 +56,7 @@ var _ = Describe("the cleanup of rehearse --app -", func() {
 		Entry("at SIGHUP", Label("nightly"), syscall.SIGHUP),
 	)
 
-	It("follows --timeout, however far the start has got", func(ctx SpecContext) {
+	It("follows --timeout, however far the start has got", Label("nightly"), func(ctx SpecContext) {
 		c := processUser().serve("--members", "1", "--timeout", "2s")
 		c.expectExit(ctx, 2)
 		Expect(string(c.Out.Contents())).To(MatchRegexp(`timed out after 2s \(--timeout\).*"result":"unproved"}\n$`))
@@ -64,7 +64,7 @@ var _ = Describe("the cleanup of rehearse --app -", func() {
 	})
 
 	// The shell is the test. The spec keeps the input open, as a process that the test has forked would.
-	DescribeTable("follows a test that is killed during a step", func(ctx SpecContext, choice host.Choice, killsGroup bool) {
+	DescribeTable("follows a test that is killed during a step", Label("nightly"), func(ctx SpecContext, choice host.Choice, killsGroup bool) {
 		c := userWithDiskFaults(choice).behind(`exec setsid sh -c '"$DRILL" "$@"; exit' sh "$@"`).serve("--fault", "hang-disk")
 		c.started(ctx)
 		c.do(ctx, "hang-disk: m1", "pause: m2")
@@ -79,9 +79,9 @@ var _ = Describe("the cleanup of rehearse --app -", func() {
 		Expect(os.ReadFile("/proc/self/mounts")).NotTo(Or(ContainSubstring(c.runs()[0]), ContainSubstring(c.out)))
 	},
 		Entry("with its process group", host.Process, true),
-		Entry("alone", Label("nightly"), host.Process, false),
-		Entry("with its process group, in containers", Label("nightly"), host.Docker, true),
-		Entry("alone, in containers", Label("nightly"), host.Docker, false),
+		Entry("alone", host.Process, false),
+		Entry("with its process group, in containers", host.Docker, true),
+		Entry("alone, in containers", host.Docker, false),
 	)
 
 	DescribeTable("does not start early behind a script", Label("nightly"), func(ctx SpecContext, script string) {
@@ -113,7 +113,7 @@ var _ = Describe("the cleanup of rehearse --app -", func() {
 	// The reader of a FIFO exits as soon as the shell has opened it, and the shell waits for that.
 	const brokenPipe = `mkfifo pipe; true <pipe & exec 9>pipe; wait; exec "$DRILL" "$@" `
 
-	It("follows a closed output", func(ctx SpecContext) {
+	It("follows a closed output", Label("nightly"), func(ctx SpecContext) {
 		c := newUser().behind(brokenPipe+">&9").serve("--members", "1")
 		c.expectExit(ctx, 2)
 		Expect(c.report().Failure).To(ContainSubstring("broken pipe"))

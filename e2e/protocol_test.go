@@ -139,7 +139,7 @@ var _ = Describe("rehearse --app -", func() {
 		c.expectNothingLeft(ctx)
 	})
 
-	It("keeps running after mistakes, and completes pipelined steps after the input has ended", func(ctx SpecContext) {
+	It("keeps running after mistakes, and completes pipelined steps after the input has ended", Label("nightly"), func(ctx SpecContext) {
 		c := processUser().serve("--members", "1")
 		mistakes := [][2]string{
 			{"", "no step"}, {"kill: \xff", "UTF-8"}, {strings.Repeat("x", 1<<20), "longer than"}, {"kill: [", "YAML"},
@@ -163,7 +163,7 @@ var _ = Describe("rehearse --app -", func() {
 		Expect(c.report().Scenario.Steps).To(HaveLen(2), "the report has only the kill and the verification")
 	})
 
-	It("holds the application's requests from disconnect until reconnect", func(ctx SpecContext) {
+	It("holds the application's requests from disconnect until reconnect", Label("nightly"), func(ctx SpecContext) {
 		c := newUser().serve("--members", "1")
 		first := c.started(ctx)
 		client := connect(first, first.Endpoints["m1"])
@@ -188,7 +188,7 @@ var _ = Describe("rehearse --app -", func() {
 		Entry("at a missed expectation while etcd is gone", Label("nightly"), []string{"wipe: all", "expect: writes"}, 1, report.Failed, ""),
 	)
 
-	It("explains a restore, and passes a test that ends while etcd is gone without calling the data verified", func(ctx SpecContext) {
+	It("explains a restore, and passes a test that ends while etcd is gone as unverified", Label("nightly"), func(ctx SpecContext) {
 		c := processUser().serve("--members", "1")
 		first := c.started(ctx)
 		client := connect(first, first.Endpoints["m1"])
@@ -207,7 +207,7 @@ var _ = Describe("rehearse --app -", func() {
 		c.expectNothingLeft(ctx)
 	})
 
-	Context("with --runtime auto", func() {
+	Context("with --runtime auto", Label("nightly"), func() {
 		serve := func(ctx context.Context, args ...string) *caller {
 			GinkgoHelper()
 			u := newUser()
@@ -226,7 +226,7 @@ var _ = Describe("rehearse --app -", func() {
 			Expect(c.report().Runtime).To(And(HaveField("Name", "process"), HaveField("Chosen", ContainSubstring("faster"))))
 		})
 
-		It("selects containers for a fault that local processes lack", Label("nightly"), func(ctx SpecContext) {
+		It("selects containers for a fault that local processes lack", func(ctx SpecContext) {
 			requireEngine()
 			c := serve(ctx, "--fault", "lossy-network")
 			c.do(ctx, "lossy-network: follower")

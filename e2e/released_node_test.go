@@ -16,7 +16,7 @@ import (
 
 // Each archive contains a backup with the key "before", and a data directory that the release restored from it and that has never been
 // started. The data that the restore replaced also has the key "after".
-var _ = DescribeTable("a node that an earlier release restored is recognized as completed, and can be undone",
+var _ = DescribeTable("a node that an earlier release restored is recognized as completed, and can be undone", Label("nightly"),
 	func(ctx SpecContext, release, plan string) {
 		// restore contacts the fixed loopback ports that the data lists, which may belong to another process on this machine.
 		probe := exec.CommandContext(ctx, "unshare", "--map-root-user", "--net", "ip", "link", "set", "lo", "up")
@@ -68,6 +68,6 @@ var _ = DescribeTable("a backup that an earlier release saved is replayed with t
 		u.call("inspect", "r.db").expectExit(ctx, 0)
 	},
 	Entry("0.6.0", Label("command:replay"), "2a7829e9"),
-	Entry("0.7.0", "65e0019c"),
+	Entry("0.7.0", Label("nightly"), "65e0019c"),
 	Entry("3d4243b6", Label("nightly"), "3d4243b6"),
 )

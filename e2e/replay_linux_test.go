@@ -12,7 +12,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/diskspace"
 )
 
-var _ = Describe("replay on a member's disk", func() {
+var _ = Describe("replay on a member's disk", Label("nightly"), func() {
 	It("does not use the space that the running member needs", func(ctx SpecContext) {
 		cluster := newOwnCluster(ctx, "http", "a")
 		a := cluster[0]

@@ -62,7 +62,7 @@ var _ = Describe("replay", func() {
 		a.replay(ctx, 1, backup, a.dataDir)
 	})
 
-	It("prints a command that recovers an intact database whose WAL is corrupt", func(ctx SpecContext) {
+	It("prints a command that recovers an intact database whose WAL is corrupt", Label("nightly"), func(ctx SpecContext) {
 		cluster, backup := startOwnCluster(ctx, "a")
 		a := cluster[0]
 		cluster.stop(ctx)
@@ -105,7 +105,7 @@ var _ = Describe("replay", func() {
 		Expect(os.ReadDir(dir)).To(BeEmpty())
 	})
 
-	It("gives the state at any revision, with transactions, leases, compactions and authentication", func(ctx SpecContext) {
+	It("gives the state at any revision, with transactions, leases, compactions and authentication", Label("nightly"), func(ctx SpecContext) {
 		cluster, backup := startOwnCluster(ctx, "a")
 		a := cluster[0]
 		client := a.client(ctx)

@@ -16,8 +16,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
-var _ = Describe("restore with a host name in --initial-cluster", func() {
-	It("accepts a member that advertises the name's address, as etcd does", Label("nightly"), func(ctx SpecContext) {
+var _ = Describe("restore with a host name in --initial-cluster", Label("nightly"), func() {
+	It("accepts a member that advertises the name's address, as etcd does", func(ctx SpecContext) {
 		// etcd does not resolve localhost when it compares URLs, so etcd and restore get their own /etc/hosts with a different name.
 		cluster := newOwnCluster(ctx, "http", "a")
 		a := cluster[0]

@@ -47,7 +47,7 @@ var _ = Describe("restore does not trust its journal about", func() {
 		a.expectRefusal(ctx, 2, restore.ErrMemberLost, first...)
 	})
 
-	It("a used plan on a wiped node that cannot ask any member", func(ctx SpecContext) {
+	It("a used plan on a wiped node that cannot ask any member", Label("nightly"), func(ctx SpecContext) {
 		cluster, backup := startOwnCluster(ctx, "a", "b")
 		a, b := cluster[0], cluster[1]
 		a.wipe()
@@ -64,7 +64,7 @@ var _ = Describe("restore does not trust its journal about", func() {
 		cluster.expectKeys(ctx, "before")
 	})
 
-	It("a guard that an interrupted undo has left", func(ctx SpecContext) {
+	It("a guard that an interrupted undo has left", Label("nightly"), func(ctx SpecContext) {
 		cluster, backup := startOwnCluster(ctx, "a")
 		a := cluster[0]
 		cluster.stop(ctx)
@@ -88,7 +88,7 @@ var _ = Describe("restore does not trust its journal about", func() {
 		cluster.expectKeys(ctx, "before")
 	})
 
-	It("data that is removed during the prompt", func(ctx SpecContext) {
+	It("data that is removed during the prompt", Label("nightly"), func(ctx SpecContext) {
 		cluster, backup := startOwnCluster(ctx, "a")
 		a := cluster[0]
 		cluster.stop(ctx)
@@ -105,7 +105,7 @@ var _ = Describe("restore does not trust its journal about", func() {
 		cluster.expectKeys(ctx, "before")
 	})
 
-	It("an old cluster that regains quorum during the prompt", func(ctx SpecContext) {
+	It("an old cluster that regains quorum during the prompt", Label("nightly"), func(ctx SpecContext) {
 		cluster, backup := startOwnCluster(ctx, "a", "b", "c")
 		cluster.stop(ctx)
 		p, keyboard := cluster[0].ask(ctx, backup)
@@ -116,7 +116,7 @@ var _ = Describe("restore does not trust its journal about", func() {
 		Expect(p.message()).To(ContainSubstring(restore.ErrHasQuorum.Error()))
 	})
 
-	It("incoming data that was removed after an interruption", func(ctx SpecContext) {
+	It("incoming data that was removed after an interruption", Label("nightly"), func(ctx SpecContext) {
 		cluster, backup := startOwnCluster(ctx, "a")
 		a := cluster[0]
 		cluster.stop(ctx)
@@ -146,7 +146,7 @@ var _ = Describe("restore does not trust its journal about", func() {
 		a.expectRefusal(ctx, 2, restore.ErrKeptDataLost, "--undo")
 	})
 
-	It("a separate WAL directory, which etcd deletes", func(ctx SpecContext) {
+	It("a separate WAL directory, which etcd deletes", Label("nightly"), func(ctx SpecContext) {
 		cluster := newOwnCluster(ctx, "http", "a")
 		a := cluster[0]
 		walDir := filepath.Join(a.home, "wal")

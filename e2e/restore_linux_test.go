@@ -23,7 +23,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-var _ = Describe("restore on Linux", func() {
+var _ = Describe("restore on Linux", Label("nightly"), func() {
 	It("leaves the node unchanged if the disk is full", func(ctx SpecContext) {
 		cluster, backup := startOwnCluster(ctx, "a")
 		a := cluster[0]

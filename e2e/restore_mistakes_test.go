@@ -43,7 +43,7 @@ var _ = Describe("restore catches a mistake:", func() {
 		cluster.expectKeys(ctx, "before")
 	})
 
-	It("a forgotten --plan, and a wrong --name", func(ctx SpecContext) {
+	It("a forgotten --plan, and a wrong --name", Label("nightly"), func(ctx SpecContext) {
 		cluster, backup := startOwnCluster(ctx, "a", "b", "c")
 		a, b, c := cluster[0], cluster[1], cluster[2]
 		cluster.stop(ctx)
@@ -79,7 +79,7 @@ var _ = Describe("restore catches a mistake:", func() {
 		cluster.expectKeys(ctx, "before")
 	})
 
-	It("a wrong --data-dir, and a truncated backup with an unrelated name", func(ctx SpecContext) {
+	It("a wrong --data-dir, and a truncated backup with an unrelated name", Label("nightly"), func(ctx SpecContext) {
 		cluster, backup := startOwnCluster(ctx, "a")
 		a := cluster[0]
 		cluster.stop(ctx)

@@ -21,7 +21,7 @@ import (
 // actionsPerSeed is the number of random actions before the operator starts to follow the messages.
 const actionsPerSeed = 16
 
-var _ = Describe("restore with a random operator", Label("soak"), func() {
+var _ = Describe("restore with a random operator", Label("nightly", "soak"), func() {
 	for _, seed := range seeds("1") {
 		It(fmt.Sprintf("tells the truth, deletes nothing and ends in a verified cluster (seed %d)", seed), func(ctx SpecContext) {
 			o := newOperator(ctx, seed)

@@ -15,7 +15,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/ops/node"
 )
 
-var _ = Describe("undo of a systemd unit", func() {
+var _ = Describe("undo of a systemd unit", Label("nightly"), func() {
 	It("does not take an active unit for an etcd that has loaded its data", func(ctx SpecContext) {
 		cluster, backup := startOwnCluster(ctx, "a")
 		cluster.stop(ctx)

@@ -12,7 +12,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
-var _ = Describe("a runbook rehearsal with two etcd builds", func() {
+var _ = Describe("a runbook rehearsal with two etcd builds", Label("nightly"), func() {
 	It("runs the runbook with the build for the restored cluster", func(ctx SpecContext) {
 		oldBuild := GinkgoT().TempDir()
 		newBuild := GinkgoT().TempDir()

@@ -17,7 +17,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/report"
 )
 
-var _ = Describe("the debrief of a runbook", func() {
+var _ = Describe("the debrief of a runbook", Label("nightly"), func() {
 	It("gives advice that keeps the writes that a survivor had", func(ctx SpecContext) {
 		restore := absolute(filepath.Join(runbooks, "restore.sh"))
 		args := []string{"rehearse", "--keys", "100", "--workers", "2", "--fault", "wipe"}
@@ -68,7 +68,7 @@ var _ = Describe("the debrief of a runbook", func() {
 		Expect(p.report().Verdict.RestorePoint).To(BeNumerically(">=", revisionOf("survivor")))
 	})
 
-	It("advises a restart if the members were only killed", Label("nightly"), func(ctx SpecContext) {
+	It("advises a restart if the members were only killed", func(ctx SpecContext) {
 		args := []string{"rehearse", "--keys", "100", "--lose", "all", "--fault", "kill"}
 		p := processUser().run(args[0], append(args[1:], "--runbook", absolute(filepath.Join(runbooks, "restore.sh")))...)
 		p.expectExit(ctx, 0)

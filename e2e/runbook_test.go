@@ -57,7 +57,7 @@ var _ = Describe("the generated restore commands", func() {
 		}),
 	)
 
-	DescribeTable("recover a TLS cluster in its existing data directories", func(ctx SpecContext, members, argument string) {
+	DescribeTable("recover a TLS cluster in its existing data directories", Label("nightly"), func(ctx SpecContext, members, argument string) {
 		if argument != "" && exec.CommandContext(ctx, "unshare", "--mount", "true").Run() != nil {
 			needs.Missing(GinkgoT(), "the permission to mount a disk")
 		}

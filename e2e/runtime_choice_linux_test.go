@@ -61,7 +61,7 @@ func stderrOf(p *invocation) string {
 	return strings.Join(strings.Fields(string(p.Err.Contents())), " ")
 }
 
-var _ = Describe("--runtime auto on an engine that refuses disk faults", func() {
+var _ = Describe("--runtime auto on an engine that refuses disk faults", Label("nightly"), func() {
 	const why = "runtime process, because .*CAP_SYS_ADMIN.*authorization denied"
 
 	It("selects local processes in a dry run and in doctor, and says why", func(ctx SpecContext) {
@@ -80,7 +80,7 @@ var _ = Describe("--runtime auto on an engine that refuses disk faults", func() 
 		))
 	})
 
-	It("selects local processes for a rehearsal, and says why", Label("nightly"), func(ctx SpecContext) {
+	It("selects local processes for a rehearsal, and says why", func(ctx SpecContext) {
 		p := userWithRestrictedEngine().rehearse("--fault", "lose-power", "--members", "1")
 		p.expectExit(ctx, 0)
 		Expect(p.report().Runtime.Name).To(BeEquivalentTo(host.Process))

@@ -14,7 +14,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/drill"
 )
 
-var _ = Describe("a nightly check", func() {
+var _ = Describe("a nightly check", Label("nightly"), func() {
 	It("passes, detects an outdated and a corrupt backup, and keeps a history", func(ctx SpecContext) {
 		u := processUser()
 		cluster := startCluster(ctx, drill.Spec{Members: 1})

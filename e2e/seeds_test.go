@@ -21,7 +21,7 @@ func seeds(defaults string) (all []uint64) {
 		first, firstErr := strconv.ParseUint(from, 10, 32)
 		last, lastErr := strconv.ParseUint(cmp.Or(to, from), 10, 32)
 		if firstErr != nil || lastErr != nil || first > last {
-			It("has valid seeds", func() { Fail(envSeeds + " must list numbers or ranges, for example 7,20-100") })
+			It("has valid seeds", Label("nightly"), func() { Fail(envSeeds + " must list numbers or ranges, for example 7,20-100") })
 			return nil
 		}
 		for seed := first; seed <= last; seed++ {
@@ -37,6 +37,10 @@ func runSeed() uint64 {
 	GinkgoHelper()
 	span, _, _ := strings.Cut(cmp.Or(os.Getenv(envSeeds), "1"), ",")
 	first, _, _ := strings.Cut(span, "-")
-	GinkgoWriter.Printf("%s=%s\n", envSeeds, first)
 	return must(strconv.ParseUint(first, 10, 32))
 }
+
+// Ginkgo shows this output only for a spec that fails.
+var _ = JustAfterEach(func() {
+	GinkgoWriter.Printf("%s=%d selects this spec's choices, unless its name has a seed\n", envSeeds, runSeed())
+})

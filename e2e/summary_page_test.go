@@ -12,7 +12,7 @@ import (
 	"github.com/onsi/gomega/gbytes"
 )
 
-var _ = Describe("the summary page", func() {
+var _ = Describe("the summary page", Label("nightly"), func() {
 	example := func(name string) string { return absolute("../docs/examples/runbooks/" + name) }
 	page := func(dir string) string { return string(must(os.ReadFile(filepath.Join(dir, "history.html")))) }
 

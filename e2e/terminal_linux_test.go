@@ -22,7 +22,7 @@ import (
 // eraseLine is the escape sequence that removes the progress line: return to the first column and erase to the end.
 const eraseLine = "\r\x1b[K"
 
-var _ = Describe("a terminal", func() {
+var _ = Describe("a terminal", Label("nightly"), func() {
 	It("shows one progress line, and then only the result", func(ctx SpecContext) {
 		const columns = 60
 		u := newUser()
