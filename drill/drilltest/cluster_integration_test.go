@@ -1,11 +1,11 @@
+//go:build integration
+
 package drilltest_test
 
 import (
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"testing"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -19,37 +19,9 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// fatalRecorder records what a test logs, and turns a fatal error into a panic that failure recovers.
-type fatalRecorder struct {
-	testing.TB
-	logged []string
-}
-
-type fatalMessage string
-
-func (f *fatalRecorder) Log(args ...any) { f.logged = append(f.logged, fmt.Sprint(args...)) }
-
-func (f *fatalRecorder) Fatal(args ...any) { panic(fatalMessage(fmt.Sprint(args...))) }
-
-func (f *fatalRecorder) Fatalf(format string, args ...any) { f.Fatal(fmt.Sprintf(format, args...)) }
-
-// requireFailure requires that call ends the test of a fatalRecorder with a message that contains want.
-func requireFailure(t *testing.T, want string, call func()) {
-	t.Helper()
-	defer func() {
-		t.Helper()
-		recovered := recover()
-		if message, _ := recovered.(fatalMessage); !strings.Contains(string(message), want) {
-			t.Errorf("got the failure %v, want one with %q", recovered, want)
-		}
-	}()
-	call()
-}
-
 // startSingle starts one member as a local process, and connects to it.
 func startSingle(t *testing.T, spec drill.Spec) (*drilltest.Cluster, *clientv3.Client, *fatalRecorder) {
 	t.Helper()
-	etcdtest.SkipIfShort(t)
 	t.Setenv("ETCD_DRILL_RUNTIME", "process")
 	t.Setenv("ETCD_DRILL_STATE_DIR", t.TempDir())
 	spec.Members = 1
@@ -60,13 +32,6 @@ func startSingle(t *testing.T, spec drill.Spec) (*drilltest.Cluster, *clientv3.C
 	client := value(clientv3.New(config))
 	t.Cleanup(func() { _ = client.Close() })
 	return etcd, client, recorder
-}
-
-func value[T any](v T, err error) T {
-	if err != nil {
-		panic(err)
-	}
-	return v
 }
 
 func TestSeveralBackupsAndRestores(t *testing.T) {
@@ -113,7 +78,6 @@ func TestSeveralBackupsAndRestores(t *testing.T) {
 }
 
 func TestSabotagedRestoreFailsTest(t *testing.T) {
-	etcdtest.SkipIfShort(t)
 	spec := drill.DefaultSpec()
 	spec.Etcd = t.TempDir()
 	if err := linked.Etcd().Install(filepath.Join(spec.Etcd, "real")); err != nil {
@@ -130,15 +94,4 @@ func TestSabotagedRestoreFailsTest(t *testing.T) {
 	requireFailure(t, "no backup specified", func() { etcd.Restore(recovery.Source{}) })
 
 	requireFailure(t, `"/route" on member m1`, func() { etcd.Restore(backup) })
-}
-
-func TestStartRefusesWhatItCannotHonor(t *testing.T) {
-	state := t.TempDir()
-	t.Setenv("ETCD_DRILL_STATE_DIR", state)
-	spec := drill.DefaultSpec()
-	spec.History = "learner"
-	requireFailure(t, "Spec.History", func() { drilltest.Start(&fatalRecorder{TB: t}, spec) })
-	if left := value(os.ReadDir(state)); len(left) > 0 {
-		t.Errorf("got the run records %v, want none", left)
-	}
 }

@@ -1,3 +1,5 @@
+//go:build integration
+
 package drilltest_test
 
 import (
@@ -9,7 +11,6 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/drill"
 	"github.com/etcd-drill/etcd-drill/drill/drilltest"
-	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
 )
 
 // errorRecorder records the errors of a test that is expected to fail.
@@ -21,7 +22,6 @@ type errorRecorder struct {
 func (f *errorRecorder) Error(args ...any) { f.messages += fmt.Sprint(args...) }
 
 func TestOpenedDrillIsClosedWithTheTest(t *testing.T) {
-	etcdtest.SkipIfShort(t)
 	t.Setenv("ETCD_DRILL_RUNTIME", "process")
 	state := t.TempDir()
 	t.Setenv("ETCD_DRILL_STATE_DIR", state)
@@ -40,7 +40,6 @@ func TestOpenedDrillIsClosedWithTheTest(t *testing.T) {
 }
 
 func TestCorruptBackupFailsTest(t *testing.T) {
-	etcdtest.SkipIfShort(t)
 	t.Setenv("ETCD_DRILL_RUNTIME", "process")
 	t.Setenv("ETCD_DRILL_STATE_DIR", t.TempDir())
 	data, err := os.ReadFile("../../recovery/testdata/kubernetes-1.36-etcd-3.6.16.db")

@@ -1,10 +1,10 @@
+//go:build integration
+
 package drilltest_test
 
 import (
 	"context"
 	"fmt"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -25,29 +25,6 @@ func failureOf(call func()) (lines []string) {
 	}()
 	call()
 	return nil
-}
-
-// failedTest is a test that has failed.
-type failedTest struct{ lastCleanup }
-
-func (*failedTest) Failed() bool { return true }
-
-func TestAMistakeInATestIsItsFailureAndTheReportsReason(t *testing.T) {
-	g := gomega.NewWithT(t)
-	spec := smallSpec(t)
-	spec.Members = 1
-	test := &failedTest{lastCleanup{TB: t}}
-	etcd := drilltest.Start(test, spec)
-
-	lines := failureOf(func() { etcd.Inject(faults.SlowNetwork(faults.All)) })
-	g.Expect(lines).To(gomega.HaveExactElements(
-		gomega.ContainSubstring("Spec.Fault"), gomega.HavePrefix("Next: "), gomega.HavePrefix("Report: ")))
-	lines = failureOf(func() { etcd.Do("kil: m1") })
-	g.Expect(lines[1]).To(gomega.And(gomega.HavePrefix("Next: "), gomega.ContainSubstring("kill")))
-
-	test.last()
-	path := strings.TrimPrefix(lines[len(lines)-1], "Report: ")
-	g.Expect(os.ReadFile(filepath.Join(filepath.Dir(path), "report.json"))).To(gomega.ContainSubstring("kil: m1"))
 }
 
 func TestNoMessageHasRootsPassword(t *testing.T) {

@@ -1,3 +1,5 @@
+//go:build integration
+
 package drilltest_test
 
 import (
@@ -22,7 +24,6 @@ import (
 	"github.com/etcd-drill/etcd-drill/drill"
 	"github.com/etcd-drill/etcd-drill/drill/drilltest"
 	"github.com/etcd-drill/etcd-drill/drill/matchers"
-	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
 )
 
 // suiteEnv is set for a copy of the test binary that runs a user's suite.
@@ -107,7 +108,6 @@ type userSuite struct {
 // startUserSuite starts the spec whose name ends with focus.
 func startUserSuite(t *testing.T, focus string, args ...string) userSuite {
 	t.Helper()
-	etcdtest.SkipIfShort(t)
 	s := userSuite{g: gomega.NewWithT(t), temp: t.TempDir(), state: t.TempDir(), output: t.TempDir()}
 	s.g.SetDefaultEventuallyTimeout(5 * time.Minute)
 	cmd := exec.CommandContext(t.Context(), os.Args[0], append([]string{
@@ -166,7 +166,7 @@ func TestAPassedSpecShowsItsStepsAndLeavesOnlyArtifacts(t *testing.T) {
 }
 
 func TestAFailedSpecPointsAtItsLineAndKeepsItsReport(t *testing.T) {
-	source := strings.Split(string(value(os.ReadFile("ginkgo_test.go"))), "\n")
+	source := strings.Split(string(value(os.ReadFile("ginkgo_integration_test.go"))), "\n")
 	for focus, want := range map[string]string{"fails in a step": "expect: writes", "fails in cleanup": "Add a restore step"} {
 		s := startUserSuite(t, focus, quiet)
 		output := s.end(1)
@@ -174,7 +174,7 @@ func TestAFailedSpecPointsAtItsLineAndKeepsItsReport(t *testing.T) {
 		s.g.Expect(strings.Count(output, "Next: ")).To(gomega.Equal(1))
 		s.g.Expect(strings.Count(output, "Report: ")).To(gomega.Equal(1))
 		s.g.Expect(output).NotTo(gomega.ContainSubstring("starting 1 member"))
-		s.g.Expect(failure.Location.FileName).To(gomega.HaveSuffix("ginkgo_test.go"))
+		s.g.Expect(failure.Location.FileName).To(gomega.HaveSuffix("ginkgo_integration_test.go"))
 		s.g.Expect(source[failure.Location.LineNumber-1]).To(gomega.HaveSuffix("// " + focus))
 		s.g.Expect(strings.Join(strings.Fields(failure.Message), " ")).To(gomega.ContainSubstring(want))
 		_, path, _ := strings.Cut(failure.Message, "Report: ")
@@ -183,33 +183,10 @@ func TestAFailedSpecPointsAtItsLineAndKeepsItsReport(t *testing.T) {
 	}
 }
 
-func TestAnInterruptedSpecRemovesItsCluster(t *testing.T) {
-	for focus, line := range map[string]string{
-		"waits with a context":    "step 1, wait",
-		"waits without a context": "step 1, wait",
-		"runs without a context":  "running the workload",
-	} {
-		s := startUserSuite(t, focus)
-		s.g.Eventually(s.Out).Should(gbytes.Say(line))
-		s.Interrupt()
-		s.end(1)
-		s.g.Expect(s.failure().Message).To(gomega.ContainSubstring("Interrupted by User"))
-	}
-}
-
 func TestASkipExcusesOnlyItsOwnSpec(t *testing.T) {
 	startUserSuite(t, "is skipped before its restore").end(0)
 	s := startUserSuite(t, "an ordered container.*")
 	s.end(1)
 	s.g.Expect(s.failure().Message).To(gomega.ContainSubstring("the final verification: NO VERDICT"))
-	s.g.Expect(s.failure().Location.FileName).To(gomega.HaveSuffix("ginkgo_test.go"))
-}
-
-func TestWeStepAsideForASpecsOwnFailure(t *testing.T) {
-	s := startUserSuite(t, "fails between steps", quiet)
-	timeline := regexp.MustCompile(`Timeline >>\n.*FAILED.*\n +etcd-drill: (.*)\n +Report: (.*)\n +<< Timeline`).FindStringSubmatch(s.end(1))
-	s.g.Expect(timeline).To(gomega.HaveLen(3))
-	s.g.Expect(timeline[1]).To(gomega.Equal("the test ended the run after step 1 (writes: 1)"))
-	s.g.Expect(os.ReadFile(timeline[2])).To(gomega.And(
-		gomega.ContainSubstring("for its own reason"), gomega.Not(gomega.ContainSubstring("less busy"))))
+	s.g.Expect(s.failure().Location.FileName).To(gomega.HaveSuffix("ginkgo_integration_test.go"))
 }

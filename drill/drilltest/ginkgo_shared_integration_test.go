@@ -1,8 +1,8 @@
+//go:build integration
+
 package drilltest_test
 
 import (
-	"os"
-	"path/filepath"
 	"slices"
 	"testing"
 
@@ -79,29 +79,16 @@ func describeSharedClusters(spec drill.Spec) {
 
 func TestNoRetryOrSkipHidesAFailedCluster(t *testing.T) {
 	t.Parallel()
-	for _, name := range []string{"cleanup", "finish", "hidden", "nested", "once", "with a flaky cleanup"} {
+	testLossySuites(t, "cleanup", "nested")
+}
+
+// testLossySuites requires that each named container fails its suite, although Ginkgo retries failed specs.
+func testLossySuites(t *testing.T, names ...string) {
+	for _, name := range names {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			s := startUserSuite(t, "lossy "+name+" .*", "-ginkgo.flake-attempts=2")
 			s.g.Expect(s.end(1)).To(gomega.ContainSubstring("too many members have lost their data"))
 		})
 	}
-}
-
-func TestASpecWithItsOwnClusterCanBeRetried(t *testing.T) {
-	t.Parallel()
-	s := startUserSuite(t, "retries its own cluster", "-ginkgo.flake-attempts=2")
-	s.g.Expect(s.end(0)).To(gomega.ContainSubstring("1 Flaked"))
-}
-
-func TestASharedClusterKeepsItsDirectoryAfterAnyFailure(t *testing.T) {
-	t.Parallel()
-	for _, focus := range []string{"continuing .*", "in the suite"} {
-		s := startUserSuite(t, focus)
-		s.end(1)
-		s.g.Expect(filepath.Glob(filepath.Join(s.temp, "*", "*", "report.html"))).To(gomega.HaveLen(1))
-	}
-	s := startUserSuite(t, "continuing ends")
-	s.end(0)
-	s.g.Expect(os.ReadDir(s.temp)).To(gomega.BeEmpty())
 }

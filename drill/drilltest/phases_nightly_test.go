@@ -1,3 +1,5 @@
+//go:build integration && nightly
+
 package drilltest_test
 
 import (
@@ -15,14 +17,12 @@ import (
 	"github.com/etcd-drill/etcd-drill/faults"
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
-	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/internal/render"
 )
 
 // The test departs from its spec, which has a different fault and a different kind of backup.
 func TestReportOfPhasesFollowsTheEvidence(t *testing.T) {
-	etcdtest.SkipIfShort(t)
 	t.Setenv("ETCD_DRILL_RUNTIME", "process")
 	g, ctx := NewWithT(t), t.Context()
 	spec := drill.DefaultSpec()

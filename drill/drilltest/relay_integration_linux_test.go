@@ -1,3 +1,5 @@
+//go:build integration
+
 package drilltest_test
 
 import (
@@ -16,10 +18,8 @@ import (
 
 	"github.com/onsi/gomega"
 
-	"github.com/etcd-drill/etcd-drill/drill"
 	"github.com/etcd-drill/etcd-drill/drill/drilltest"
-	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
-	"github.com/etcd-drill/etcd-drill/internal/sys/goroutines"
+	"github.com/etcd-drill/etcd-drill/internal/sys/needs"
 )
 
 // outcome is what a client sees when it sends a request.
@@ -115,50 +115,31 @@ type relayCase struct {
 	tls         bool
 	fresh, open outcome // on a new connection, and on one from before the steps
 	recovery    string  // the step after which m1 must respond again
-	inEveryTier bool
+	needsFUSE   bool
 }
 
-func relayCases(inContainers bool) []relayCase {
-	cases := []relayCase{
-		{name: "kill", fresh: refused, open: closed, recovery: "heal: all", tls: true, inEveryTier: true},
-		{name: "pause", fresh: silent, open: silent, recovery: "heal: all", inEveryTier: true},
-		{name: "isolate", fault: "isolate", fresh: unreachable, open: silent, recovery: "heal: all", inEveryTier: true},
-		{name: "wipe", steps: []string{"backup: b", "wipe: m1"}, fresh: refused, open: closed, recovery: "restore: b", inEveryTier: true},
-		{name: "stop", fresh: refused, open: closed, recovery: "heal: all"},
-		{name: "crash-loop", fresh: refused, open: closed, recovery: "heal: all"},
-		{name: "damage-log", members: 3, fresh: refused, open: closed},
-		{name: "restart", fresh: responds, open: closed},
-		{name: "remove", members: 3, fresh: refused, open: closed},
-		{name: "replace", members: 3, fresh: responds, open: closed},
-		{name: "partition", fault: "partition", members: 3, fresh: responds, open: responds},
-		{name: "slow-network", fault: "slow-network", members: 3, fresh: responds, open: responds},
-		{name: "expire-cert", fault: "expire-cert", members: 3, tls: true, fresh: closed, open: closed, recovery: "heal: all"},
-		{name: "paused and killed", steps: []string{"pause: m1", "kill: m1"}, fresh: refused, open: closed, recovery: "heal: all"},
-		{name: "isolated and killed", steps: []string{"isolate: m1", "kill: m1"}, fault: "isolate", fresh: refused, open: closed},
-	}
-	if inContainers {
-		cases = append(cases, relayCase{name: "lossy-network", fault: "lossy-network", members: 3, fresh: responds, open: responds})
-	}
-	if _, err := os.Stat("/dev/fuse"); err == nil && os.Geteuid() == 0 {
-		cases = append(cases,
-			relayCase{name: "hang-disk", fault: "hang-disk", members: 3, fresh: responds, open: responds},
-			relayCase{name: "fail-disk", fault: "fail-disk", members: 3, fresh: refused, open: closed, recovery: "heal: all"},
-			relayCase{name: "lose-power", fault: "lose-power", fresh: refused, open: closed, recovery: "heal: all"})
-	}
-	return cases
-}
-
-// With ETCD_DRILL_RUNTIME=docker, this test runs in containers.
 func TestAClientSeesTheSameWithAndWithoutTheRelay(t *testing.T) {
+	testRelay(t, []relayCase{
+		{name: "kill", fresh: refused, open: closed, recovery: "heal: all", tls: true},
+		{name: "pause", fresh: silent, open: silent, recovery: "heal: all"},
+	})
+}
+
+// testRelay runs the cases with local processes, or in containers if ETCD_DRILL_RUNTIME is docker.
+func testRelay(t *testing.T, cases []relayCase) {
 	inContainers := os.Getenv("ETCD_DRILL_RUNTIME") == "docker"
-	for _, c := range relayCases(inContainers) {
-		if c.inEveryTier || etcdtest.TestsAll() {
-			t.Run(c.name, func(t *testing.T) { c.run(t, inContainers) })
-		}
+	for _, c := range cases {
+		t.Run(c.name, func(t *testing.T) { c.run(t, inContainers) })
 	}
 }
 
 func (c relayCase) run(t *testing.T, inContainers bool) {
+	if c.needsFUSE {
+		needs.Root(t)
+		if _, err := os.Stat("/dev/fuse"); err != nil {
+			needs.Missing(t, "FUSE")
+		}
+	}
 	g := gomega.NewWithT(t)
 	spec := smallSpec(t)
 	if inContainers {
@@ -197,32 +178,4 @@ func (c relayCase) run(t *testing.T, inContainers bool) {
 		g.Expect(relayed.open.SetDeadline(responds.deadline())).To(gomega.Succeed())
 		g.Expect(relayed.open.Read(make([]byte, 1))).To(gomega.Equal(1), "the request that was waiting")
 	}
-}
-
-func TestTheRelayFollowsAMemberWithoutAStep(t *testing.T) {
-	g := gomega.NewWithT(t)
-	etcd, _, _ := startSingle(t, drill.DefaultSpec())
-	client := connect(t, etcd, etcd.Endpoint("m1"))
-	m := etcd.Member("m1")
-
-	value(m.Kill(t.Context()))
-	g.Expect(client.requestFresh(refused)).To(gomega.Equal(refused))
-	g.Expect(m.Start(t.Context())).To(gomega.Succeed())
-	g.Expect(client.requestFresh(responds)).To(gomega.Equal(responds), "a connection must wait for a member that is starting")
-
-	g.Expect(m.Signal(t.Context(), goroutines.Signal)).To(gomega.Succeed()) // the process exits as it does after a panic
-	g.Eventually(client.requestFresh, "1m").WithArguments(refused).Should(gomega.Equal(refused))
-}
-
-func TestADisconnectedClientDoesNotSeeItsMemberDie(t *testing.T) {
-	g := gomega.NewWithT(t)
-	etcd, _, _ := startSingle(t, drill.DefaultSpec())
-	client := connect(t, etcd, etcd.Endpoint("m1"))
-	etcd.Do("disconnect: m1")
-	etcd.Do("kill: m1")
-	g.Expect(client.requestFresh(unreachable)).To(gomega.Equal(unreachable))
-	g.Expect(request(client.open, silent)).To(gomega.Equal(silent))
-	etcd.Do("reconnect")
-	g.Expect(client.requestFresh(refused)).To(gomega.Equal(refused))
-	g.Expect(request(client.open, closed)).To(gomega.Equal(closed))
 }

@@ -1,3 +1,5 @@
+//go:build integration
+
 package drilltest_test
 
 import (
@@ -8,7 +10,6 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/drill"
 	"github.com/etcd-drill/etcd-drill/drill/drilltest"
-	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
 )
 
 func TestRestoreCorruptLeavesTheClusterAsItIs(t *testing.T) {
@@ -36,21 +37,4 @@ func TestRestoreWithBumpsUnlessToldNotTo(t *testing.T) {
 
 	etcd.RestoreWith(backup, drilltest.RestoreOptions{})
 	g.Expect(client.Get(t.Context(), "key")).To(HaveField("Header.Revision", BeNumerically(">", seen)))
-}
-
-func TestRestoreWithSelectsTheBuild(t *testing.T) {
-	if !etcdtest.TestsAll() {
-		t.Skip("the nightly tier runs this test")
-	}
-	g := NewWithT(t)
-	spec := drill.DefaultSpec()
-	spec.Etcd, spec.RestoreEtcd = "3.6", "3.7"
-	etcd, client, _ := startSingle(t, spec)
-	backup := etcd.Backup()
-
-	etcd.RestoreWith(backup, drilltest.RestoreOptions{OriginalEtcd: true})
-	g.Expect(client.Status(t.Context(), etcd.Endpoint("m1"))).To(HaveField("Version", HavePrefix("3.6.")))
-
-	etcd.RestoreWith(backup, drilltest.RestoreOptions{})
-	g.Expect(client.Status(t.Context(), etcd.Endpoint("m1"))).To(HaveField("Version", HavePrefix("3.7.")))
 }

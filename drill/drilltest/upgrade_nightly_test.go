@@ -1,3 +1,5 @@
+//go:build integration && nightly
+
 package drilltest_test
 
 import (
@@ -6,13 +8,9 @@ import (
 	"github.com/onsi/gomega"
 
 	"github.com/etcd-drill/etcd-drill/harness/release"
-	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
 )
 
 func TestAnApplicationKeepsItsURLAcrossAReplacement(t *testing.T) {
-	if !etcdtest.TestsAll() {
-		t.Skip("the nightly tier runs this test")
-	}
 	g := gomega.NewWithT(t)
 	spec := smallSpec(t)
 	spec.RestoreEtcd = release.Default

@@ -1,3 +1,5 @@
+//go:build integration
+
 package drilltest_test
 
 import (
@@ -5,7 +7,6 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
-	"time"
 
 	"github.com/onsi/gomega"
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -112,22 +113,4 @@ func TestASnapshotMustHaveItsMembersRevision(t *testing.T) {
 	putAndCompact(t, etcd, "account", "balance-100", false)
 	requireFailure(t, "FAILED", func() { etcd.Restore(etcd.Backup()) })
 	gomega.NewWithT(t).Expect(etcd.Report().Verdict).To(matchers.BeDamaged(matchers.WithFinding(verdict.Outdated, "")))
-}
-
-func TestAWriteOfAReservedKeyIsNamedAsTheLikelyCause(t *testing.T) {
-	etcd, _ := startToFail(t, smallSpec(t))
-	etcd.StartWorkload()
-	putAndCompact(t, etcd, "/w00/canary", "alive", false)
-	requireFailure(t, "probably", func() { etcd.Restore(etcd.Backup()) })
-	gomega.NewWithT(t).Expect(etcd.Report().Verdict).To(matchers.BeDamaged(matchers.WithFinding(verdict.Phantom, "/w00/canary")))
-}
-
-// This is the example in docs/ginkgo.md.
-func TestTheLongestGapMeasuresAFailover(t *testing.T) {
-	etcd := drilltest.Start(t, smallSpec(t))
-	etcd.StartWorkload()
-	etcd.Inject(faults.Kill(faults.Leader))
-	etcd.Heal()
-	const halfElectionTimeout = 500 * time.Millisecond
-	gomega.NewWithT(t).Expect(etcd.Finish().Clients.LongestGap.Duration).To(gomega.BeNumerically(">", halfElectionTimeout))
 }

@@ -1,3 +1,5 @@
+//go:build e2e
+
 // Package damage_test generates scenarios in which etcd loses or changes acknowledged keys, and requires that none of them passes, whatever
 // the entry point and the later steps. The files named own_* do the same for changes that the user's restore code makes.
 package damage_test
@@ -70,11 +72,7 @@ func newDraw(seed uint64) draw {
 func pick[T any](random *rand.Rand, choices []T) T { return choices[random.IntN(len(choices))] }
 
 func TestDamageIsNeverGreen(t *testing.T) {
-	etcdtest.SkipIfShort(t)
-	first, last := uint64(1), uint64(len(entryPoints()))
-	if etcdtest.RunsLive() {
-		first, last = etcdtest.Seeds(t)
-	}
+	first, last := seeds(t, uint64(len(entryPoints())))
 	program := buildProgram(t)
 	for seed := first; seed <= last; seed++ {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
@@ -98,8 +96,19 @@ func TestDamageIsNeverGreen(t *testing.T) {
 	}
 }
 
-// builtProgram builds etcd-drill once, in the directory that TestMain removes.
+// seeds returns the range that E2E_SEEDS selects. The default is 1 to last.
+func seeds(t *testing.T, last uint64) (uint64, uint64) {
+	if os.Getenv("E2E_SEEDS") == "" {
+		return 1, last
+	}
+	return etcdtest.Seeds(t)
+}
+
+// builtProgram returns the binary that make has built, or builds it once, in the directory that TestMain removes.
 var builtProgram = sync.OnceValues(func() (string, error) {
+	if program := os.Getenv("ETCD_DRILL_PROGRAM"); program != "" {
+		return program, nil
+	}
 	program := filepath.Join(value(os.MkdirTemp("", "program-")), "etcd-drill")
 	if out, err := exec.Command("go", "build", "-ldflags=-s -w", "-o", program, "../../cmd/etcd-drill").CombinedOutput(); err != nil {
 		return "", fmt.Errorf("build the binary: %w\n%s", err, out)

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package damage_test
 
 import (
@@ -10,7 +12,6 @@ import (
 	"github.com/onsi/gomega"
 
 	"github.com/etcd-drill/etcd-drill/drill"
-	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
@@ -129,11 +130,12 @@ func (d ownDraw) String() string {
 }
 
 func TestChangedRestoreIsNeverGreen(t *testing.T) {
-	etcdtest.SkipIfShort(t)
-	first, last := uint64(1), uint64(3)
-	if etcdtest.RunsLive() {
-		first, last = etcdtest.Seeds(t)
-	}
+	first, last := seeds(t, 3)
+	testOwnDraws(t, first, last)
+}
+
+// testOwnDraws runs the scenario of each seed. The test's own reading of the restored data confirms each change.
+func testOwnDraws(t *testing.T, first, last uint64) {
 	for seed := first; seed <= last; seed++ {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			t.Parallel()

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package owncode_test
 
 import (
@@ -9,12 +11,10 @@ import (
 	. "github.com/onsi/gomega"
 
 	"github.com/etcd-drill/etcd-drill/drill/drilltest"
-	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
 )
 
 // A truncated snapshot would crash this test's binary.
 func TestFunctionThatSkipsTheHashCheckGetsNoTruncatedSnapshot(t *testing.T) {
-	etcdtest.SkipIfShort(t)
 	for name, isOwnBackup := range map[string]bool{"etcdctl's backup": false, "the user's backup": true} {
 		t.Run(name, func(t *testing.T) {
 			etcd := drilltest.Start(failing{t}, smallSpec(t, 1))

@@ -1,3 +1,5 @@
+//go:build e2e && nightly
+
 package owncode_test
 
 import (

@@ -1,3 +1,5 @@
+//go:build e2e && nightly
+
 package owncode_test
 
 import (
@@ -11,16 +13,13 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/drill/drilltest"
 	. "github.com/etcd-drill/etcd-drill/drill/matchers"
-	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
 )
 
 func TestClusterOfOneMayChooseItsPeerURL(t *testing.T) {
 	t.Parallel()
 	t.Run("others join", func(t *testing.T) { testOwnPeerURL(t, 2, false, "https") })
-	if etcdtest.TestsAll() {
-		t.Run("alone", func(t *testing.T) { testOwnPeerURL(t, 1, false, "http") })
-		t.Run("with TLS and authentication", func(t *testing.T) { testOwnPeerURL(t, 3, true, "http") })
-	}
+	t.Run("alone", func(t *testing.T) { testOwnPeerURL(t, 1, false, "http") })
+	t.Run("with TLS and authentication", func(t *testing.T) { testOwnPeerURL(t, 3, true, "http") })
 }
 
 func testOwnPeerURL(t *testing.T, members int, isSecure bool, scheme string) {
@@ -44,9 +43,7 @@ func testOwnPeerURL(t *testing.T, members int, isSecure bool, scheme string) {
 
 	g := NewWithT(t)
 	g.Expect(etcd).To(And(HaveIntactKeyspace(), HaveFreshClusterID()))
-	if etcdtest.TestsAll() {
-		doAll(etcd, "kill: all; heal: all") // the members read the URL from their files
-	}
+	doAll(etcd, "kill: all; heal: all") // the members read the URL from their files
 	g.Expect(etcd.Finish().Verdict.Notes).To(note(url))
 	g.Expect(wasContacted.Load()).To(BeFalse())
 }

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package owncode_test
 
 import (
@@ -13,21 +15,6 @@ import (
 	"github.com/etcd-drill/etcd-drill/drill/drilltest"
 	"github.com/etcd-drill/etcd-drill/faults"
 )
-
-func TestWALsAreCopiedOnlyForTheUsersCode(t *testing.T) {
-	t.Parallel()
-	g := NewWithT(t)
-	etcd := drilltest.Start(t, smallSpec(t, 3))
-	etcd.StartWorkload()
-	copies := filepath.Join(etcd.Backup().Path, "../../wals")
-	doAll(etcd, "wipe: m1; replace: m1")
-	g.Expect(copies).NotTo(BeADirectory())
-
-	etcd.UseBackup(save)
-	etcd.Do("wipe: m2")
-	g.Expect(copies).To(BeADirectory())
-	etcd.Restore(etcd.Backup()) // code that no restore uses has no verdict
-}
 
 func TestEvidenceHasNoValueOrPasswordHash(t *testing.T) {
 	t.Parallel()

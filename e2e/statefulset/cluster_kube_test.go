@@ -1,3 +1,5 @@
+//go:build kube
+
 // Package statefulset tests the StatefulSet example and deploy/observe.yaml on the current Kubernetes cluster. `make test-kube` runs it.
 package statefulset
 
@@ -12,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcd-drill/etcd-drill/internal/sys/needs"
 	"github.com/etcd-drill/etcd-drill/internal/sys/pki"
 )
 
@@ -33,8 +36,8 @@ type cluster struct {
 // startCluster creates the example's StatefulSet and waits until it is ready.
 func startCluster(t *testing.T) cluster {
 	t.Helper()
-	if os.Getenv("ETCD_DRILL_RUNTIME") != "kube" {
-		t.Skip("needs a Kubernetes cluster; run make test-kube")
+	if os.Getenv("ETCD_DRILL_RUNTIME") != "kube" { // kubectl's current context may be a cluster that is not meant for tests
+		needs.Missing(t, "the Kubernetes cluster of make test-kube")
 	}
 	c := cluster{t: t, kubeconfig: filepath.Join(t.TempDir(), "kubeconfig")}
 	config, err := exec.CommandContext(t.Context(), "kubectl", "config", "view", "--minify", "--flatten").Output()

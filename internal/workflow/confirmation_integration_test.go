@@ -1,3 +1,5 @@
+//go:build integration
+
 package workflow_test
 
 import (
@@ -14,10 +16,10 @@ import (
 	"github.com/etcd-drill/etcd-drill/faults"
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/collect"
-	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/internal/sys/faultydisk"
+	"github.com/etcd-drill/etcd-drill/internal/sys/needs"
 	"github.com/etcd-drill/etcd-drill/internal/testcluster/capability"
 	"github.com/etcd-drill/etcd-drill/internal/workflow"
 	"github.com/etcd-drill/etcd-drill/internal/workflow/phase"
@@ -25,66 +27,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// omission is a part of a fault's injection that silently does nothing.
-type omission struct {
-	ignored action
-	// want is a part of the confirmation's error.
-	want string
-	// waits is set if the confirmation fails only when its time is up.
-	waits bool
-	// during is a fault that is really in effect, and whose symptoms could be mistaken for the missing effect.
-	during string
-	// delay is the fault's option, if any.
-	delay time.Duration
-}
-
-// omissions returns, for each fault, the ways in which its injection can do nothing.
-func omissions() map[string][]omission {
-	survives := omission{ignored: signaling, want: "wait for exit", waits: true}
-	runs := omission{ignored: signaling, want: "check the state of", during: "isolate"}
-	diskWorks := omission{ignored: misbehaving, want: "did not apply the fault"}
-	diskIsSlow := omission{ignored: misbehaving, want: "did not apply the fault", during: "slow-disk"}
-	intact := omission{ignored: overwriting, want: "does not contain the injected corruption"}
-	tooFast := omission{ignored: timing, want: "instead of 1m", delay: time.Minute}
-	connected := omission{ignored: resetting, want: "still open", waits: true}
-	return map[string][]omission{
-		"kill":          {survives},
-		"roll":          {survives},
-		"stop":          {survives},
-		"crash-loop":    {survives, {ignored: restarting, want: "was not restarted"}},
-		"pause":         {runs},
-		"lag":           {runs},
-		"isolate":       {{ignored: signaling, want: "still connected", during: "pause"}},
-		"partition":     {{ignored: filtering, want: "can still reach"}, {ignored: filtering, want: "dropped no packet", during: "isolate"}},
-		"lossy-network": {{ignored: filtering, want: "a dropped packet", waits: true}},
-		"slow-network":  {{ignored: delaying, want: "a delayed packet", waits: true}, tooFast},
-		"expire-cert":   {{ignored: expiring, want: "an expired certificate", waits: true}, connected},
-		"hang-disk":     {{ignored: misbehaving, want: "did not apply the fault", during: "partition"}},
-		"slow-disk":     {diskWorks, {ignored: timing, want: "wait for a", waits: true, delay: time.Minute}},
-		"full-disk":     {diskIsSlow},
-		"fail-disk":     {diskIsSlow},
-		"lose-power":    {survives, diskWorks},
-		"tear-log":      {survives, {ignored: overwriting, want: "does not contain the torn record"}},
-		"lose-node":     {{ignored: losing, want: "is still running"}},
-		"wipe":          {survives, {ignored: deleting, want: "still exists"}},
-		"unlink":        {{ignored: deleting, want: "still exists"}},
-		"damage":        {survives, intact},
-		"damage-log":    {survives, intact},
-		"damage-values": {survives, intact},
-	}
-}
-
-func TestEveryFaultHasAnOmission(t *testing.T) {
-	for _, name := range faults.Names() {
-		if len(omissions()[name]) == 0 {
-			t.Errorf("add %s to omissions, to show that its confirmation can fail", name)
-		}
-	}
-}
-
 // The faults share a cluster, because none of them destroys anything.
 func TestFaultWithoutEffectIsNotConfirmed(t *testing.T) {
-	etcdtest.SkipIfShort(t)
 	t.Parallel()
 	runtime, opts := ignoringOptions(t)
 	noDisks := runtest.Must(runtime.Abilities(t.Context()))(t).FaultyDisks
@@ -104,42 +48,11 @@ func TestFaultWithoutEffectIsNotConfirmed(t *testing.T) {
 					injury = runtest.Must(faults.WithDelay(faults.New(injury, faults.All), o.delay))(t).Injury()
 				}
 				if injury.Traits().FaultyDisks && noDisks != nil {
-					t.Skip(noDisks)
+					needs.Missing(t, "faulty disks: "+noDisks.Error())
 				}
 				o.check(t, runtime, cluster, injury)
 			})
 		}
-	}
-}
-
-// check injects a fault with the omission into the first member, and then repairs that member.
-func (o omission) check(t *testing.T, runtime *ignoringRuntime, cluster *harness.Cluster, injury faults.Injury) {
-	ctx := t.Context()
-	members := cluster.Members()
-	v := faults.Victim{Member: members[0], Victims: members[:1], Spared: members[1:], Random: rand.New(rand.NewPCG(1, 0))}
-	defer repair(t, cluster, v.Member)
-	if o.during != "" {
-		earlier := injuryNamed(t, o.during)
-		requireNoError(t, earlier.Hit(ctx, v))
-		requireNoError(t, earlier.Took(ctx, v))
-		defer func() { requireNoError(t, earlier.Heal(t.Context(), v)) }()
-	}
-	runtime.skipped.Store(0)
-	runtime.ignored.Store(&o.ignored)
-	defer runtime.ignored.Store(nil)
-	requireNoError(t, injury.Hit(ctx, v))
-	if o.delay > 0 { // the shorter delay must have an effect
-		requireNoError(t, collect.Tick(ctx, v.Member, 2, 0))
-	}
-	if o.waits {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithCancel(ctx)
-		defer cancel()
-		go runtime.cancelAfterSkip(ctx, cancel)
-	}
-	err := injury.Took(ctx, v)
-	if skipped := runtime.skipped.Load(); skipped == 0 || err == nil || !strings.Contains(err.Error(), o.want) {
-		t.Errorf("got %v after %d ignored calls, want an error that contains %q", err, skipped, o.want)
 	}
 }
 
@@ -155,19 +68,22 @@ func repair(t *testing.T, cluster *harness.Cluster, m *harness.Member) {
 }
 
 func TestFaultWithoutEffectHasNoVerdict(t *testing.T) {
-	etcdtest.SkipIfShort(t)
 	t.Parallel()
-	for name, c := range map[string]struct {
-		fault, scenario string
-		ignored         action
-		want            string
-	}{
-		"flags":                {fault: "lose-power", ignored: misbehaving, want: "did not apply the fault"},
-		"step":                 {scenario: "steps: [lose-power: all, heal: all]", ignored: misbehaving, want: "did not apply the fault"},
-		"step for a partition": {scenario: "steps: [partition: m1, heal: all]", ignored: filtering, want: "can still reach"},
-		"flags for a repair":   {fault: "tear-log", ignored: repairing, want: "no repair was observed"},
-		"step for a repair":    {scenario: "steps: [tear-log: all, heal: all]", ignored: repairing, want: "no repair was observed"},
-	} {
+	testIneffectiveFaults(t, map[string]ineffectiveFault{
+		"flags": {fault: "lose-power", ignored: misbehaving, want: "did not apply the fault"},
+		"step":  {scenario: "steps: [lose-power: all, heal: all]", ignored: misbehaving, want: "did not apply the fault"},
+	})
+}
+
+// ineffectiveFault is a run, given as a fault or as a scenario, in which the runtime ignores one kind of action.
+type ineffectiveFault struct {
+	fault, scenario string
+	ignored         action
+	want            string // a part of the run's error
+}
+
+func testIneffectiveFaults(t *testing.T, cases map[string]ineffectiveFault) {
+	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
 			runtime, opts := ignoringOptions(t)
 			s := runtest.SmallSpec()
@@ -227,5 +143,36 @@ func requireNoError(t *testing.T, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
+	}
+}
+
+// check injects a fault with the omission into the first member, and then repairs that member.
+func (o omission) check(t *testing.T, runtime *ignoringRuntime, cluster *harness.Cluster, injury faults.Injury) {
+	ctx := t.Context()
+	members := cluster.Members()
+	v := faults.Victim{Member: members[0], Victims: members[:1], Spared: members[1:], Random: rand.New(rand.NewPCG(1, 0))}
+	defer repair(t, cluster, v.Member)
+	if o.during != "" {
+		earlier := injuryNamed(t, o.during)
+		requireNoError(t, earlier.Hit(ctx, v))
+		requireNoError(t, earlier.Took(ctx, v))
+		defer func() { requireNoError(t, earlier.Heal(t.Context(), v)) }()
+	}
+	runtime.skipped.Store(0)
+	runtime.ignored.Store(&o.ignored)
+	defer runtime.ignored.Store(nil)
+	requireNoError(t, injury.Hit(ctx, v))
+	if o.delay > 0 { // the shorter delay must have an effect
+		requireNoError(t, collect.Tick(ctx, v.Member, 2, 0))
+	}
+	if o.waits {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithCancel(ctx)
+		defer cancel()
+		go runtime.cancelAfterSkip(ctx, cancel)
+	}
+	err := injury.Took(ctx, v)
+	if skipped := runtime.skipped.Load(); skipped == 0 || err == nil || !strings.Contains(err.Error(), o.want) {
+		t.Errorf("got %v after %d ignored calls, want an error that contains %q", err, skipped, o.want)
 	}
 }

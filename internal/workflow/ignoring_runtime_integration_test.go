@@ -1,3 +1,5 @@
+//go:build integration
+
 package workflow_test
 
 import (
@@ -11,26 +13,6 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 	"github.com/etcd-drill/etcd-drill/internal/sys/faultydisk"
 	"github.com/etcd-drill/etcd-drill/internal/testcluster/capability"
-)
-
-// action is something that a runtime does to inject a fault.
-type action string
-
-const (
-	signaling   action = "signal"
-	restarting  action = "restart"
-	filtering   action = "packet filter"
-	delaying    action = "delay"
-	losing      action = "machine loss"
-	misbehaving action = "disk state"
-	deleting    action = "deletion"
-	overwriting action = "overwrite"
-	expiring    action = "certificate"
-	resetting   action = "reset"
-	// If this is ignored, the copy that etcd makes of a torn WAL file appears to be empty.
-	repairing action = "WAL repair"
-	// If this is ignored, a fixed delay is replaced with one of a millisecond.
-	timing action = "fixed delay"
 )
 
 // ignoringRuntime runs real members as local processes, but reports success for one kind of action without performing it. All of its

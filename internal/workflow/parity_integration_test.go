@@ -1,11 +1,11 @@
+//go:build integration
+
 package workflow_test
 
 import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"os"
-	"path/filepath"
 	"reflect"
 	"regexp"
 	"slices"
@@ -14,34 +14,11 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/faults"
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
-	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/internal/workflow/runtest"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
-
-// disaster is one disaster as flags and as steps.
-type disaster struct {
-	fault string
-	lose  []string
-	steps string
-}
-
-// disasters returns a disaster for each recovery method, by the method's name.
-func disasters() map[string]disaster {
-	quorum := []string{"m1", "m2"}
-	return map[string]disaster{
-		"restart":           {"kill", quorum, "kill: [m1, m2]; recover: restart"},
-		"snapshot-after":    {"kill", quorum, "kill: [m1, m2]; backup: a; restore: a"},
-		"snapshot-before":   {"kill", quorum, "backup: a; writes: 100; kill: [m1, m2]; restore: a"},
-		"db":                {"kill", quorum, "kill: [m1, m2]; expect: no-quorum; stop: m3; copy-db: {name: a, from: m3}; restore: a"},
-		"seed":              {"kill", quorum, "kill: [m1, m2]; backup: a; recover: seed"},
-		"replay":            {"wipe", quorum, "backup: a; writes: 100; wipe: [m1, m2]; recover: replay"},
-		"force-new-cluster": {"kill", quorum, "kill: [m1, m2]; recover: force-new-cluster"},
-		"replace":           {"kill", quorum[:1], "kill: m1; recover: replace"},
-	}
-}
 
 // difference is an intended difference between flags and steps.
 type difference struct {
@@ -65,13 +42,19 @@ func intendedDifferences() []difference {
 	}
 }
 
-// TestFlagsAndStepsAgree runs each recovery method as flags and as steps, and compares how the two runs were judged and reported.
+// isOnlyRunAsStepsHere reports whether no other integration test runs a recovery method as steps.
+func isOnlyRunAsStepsHere(method string) bool { return method == "seed" || method == "replace" }
+
 func TestFlagsAndStepsAgree(t *testing.T) {
-	etcdtest.SkipIfShort(t)
 	t.Parallel()
+	compareFlagsAndSteps(t, isOnlyRunAsStepsHere)
+}
+
+// compareFlagsAndSteps runs each selected recovery method as flags and as steps, and compares how the two runs were judged and reported.
+func compareFlagsAndSteps(t *testing.T, isSelected func(method string) bool) {
 	for _, method := range spec.RecoveryMethods() {
-		if !etcdtest.TestsAll() && !slices.Contains([]string{"replay", "force-new-cluster", "replace", "seed"}, method.Name) {
-			continue // many other tests in CI run the plain restores and the restart, as flags and as steps
+		if !isSelected(method.Name) {
+			continue
 		}
 		t.Run(method.Name, func(t *testing.T) {
 			t.Parallel()
@@ -95,32 +78,6 @@ func TestFlagsAndStepsAgree(t *testing.T) {
 				t.Error(fact)
 			}
 		})
-	}
-}
-
-func TestEveryRecoveryMethodHasSteps(t *testing.T) {
-	routes := recovery.Routes()
-	for _, method := range spec.RecoveryMethods() {
-		if _, found := disasters()[method.Name]; !found {
-			t.Errorf("add %s to disasters", method.Name)
-		}
-		routes = slices.DeleteFunc(routes, func(route recovery.Route) bool { return route == method.Route })
-	}
-	if len(routes) > 0 {
-		t.Errorf("the flags lack %v", routes)
-	}
-}
-
-func TestDemandsAreDerivedInOnePlace(t *testing.T) {
-	setsDemands := regexp.MustCompile(`verify\.Demands\{|\.Demands(\.\w+)? = `)
-	var files []string
-	for _, file := range slices.Concat(runtest.Must(filepath.Glob("*.go"))(t), runtest.Must(filepath.Glob("*/*.go"))(t)) {
-		if !strings.HasSuffix(file, "_test.go") && setsDemands.Match(runtest.Must(os.ReadFile(file))(t)) {
-			files = append(files, file)
-		}
-	}
-	if !slices.Equal(files, []string{"phase/demands.go"}) {
-		t.Errorf("the demands are set in %v; want only demands.go", files)
 	}
 }
 

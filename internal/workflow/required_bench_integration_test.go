@@ -1,7 +1,8 @@
+//go:build integration
+
 package workflow_test
 
 import (
-	"context"
 	"io"
 	"os"
 	"path/filepath"
@@ -11,18 +12,17 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/benchmark"
-	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/render/benchreport"
+	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/workflow/phase"
 	"github.com/etcd-drill/etcd-drill/internal/workflow/runtest"
 )
 
-// testBenchmarkRequiresEvidence is TestPassedRequiresEvidence for a benchmark of two builds.
-func testBenchmarkRequiresEvidence(t *testing.T) {
-	t.Parallel()
+// smallBenchmark returns a plan with one restore for each of two builds.
+func smallBenchmark(t *testing.T) benchmark.Plan {
 	opts := runtest.Options(t)
 	opts.Verify = nil
-	plan := benchmark.Plan{
+	return benchmark.Plan{
 		Sizes:      []int64{1 << 20},
 		ValueSizes: []int64{benchmark.DefaultValueBytes},
 		Members:    []int{1},
@@ -38,35 +38,34 @@ func testBenchmarkRequiresEvidence(t *testing.T) {
 		Progress: func(string) {},
 		Out:      io.Discard,
 	}
-	f := artifacts.Folder(t.TempDir())
-	expect := func(t *testing.T, want report.Result, situation string, writeErr error) {
-		t.Helper()
-		if writeErr != nil {
-			t.Fatal(writeErr)
-		}
-		got := report.NoVerdict
-		if stored, err := benchmark.Load(f); err == nil {
-			got = stored.Result()
-		}
-		if got != want {
-			t.Errorf("%s: got %s, want %s", situation, got, want)
-		}
+}
+
+// expectStoredBenchmark checks the result of the benchmark in f. writeErr is the error of storing it.
+func expectStoredBenchmark(t *testing.T, f artifacts.Folder, want report.Result, situation string, writeErr error) {
+	t.Helper()
+	if writeErr != nil {
+		t.Fatal(writeErr)
 	}
-	expect(t, report.NoVerdict, "killed", f.StoreBenchmark(benchmark.Unfinished(plan)))
-	expect(t, report.Passed, "finished", f.StoreBenchmark(runtest.Must(benchmark.Run(t.Context(), plan))(t)))
+	got := report.NoVerdict
+	if stored, err := benchmark.Load(f); err == nil {
+		got = stored.Result()
+	}
+	if got != want {
+		t.Errorf("%s: got %s, want %s", situation, got, want)
+	}
+}
+
+// testBenchmarkRequiresEvidence is TestPassedRequiresEvidence for a benchmark.
+func testBenchmarkRequiresEvidence(t *testing.T) {
+	t.Parallel()
+	plan := smallBenchmark(t)
+	f := artifacts.Folder(t.TempDir())
+	expectStoredBenchmark(t, f, report.NoVerdict, "killed", f.StoreBenchmark(benchmark.Unfinished(plan)))
+	expectStoredBenchmark(t, f, report.Passed, "finished", f.StoreBenchmark(runtest.Must(benchmark.Run(t.Context(), plan))(t)))
 	t.Run("without a field", func(t *testing.T) {
 		path := filepath.Join(string(f), "bench.json")
 		for part, rest := range runtest.WithoutEachPart(t, runtest.Must(os.ReadFile(path))(t)) {
-			expect(t, report.NoVerdict, "without "+part, artifacts.WriteJSON(path, rest))
+			expectStoredBenchmark(t, f, report.NoVerdict, "without "+part, artifacts.WriteJSON(path, rest))
 		}
-	})
-	t.Run("failing members", func(t *testing.T) {
-		result, _ := benchmark.Run(phase.WithCollectorHook(t.Context(), func(ctx context.Context, name string) context.Context {
-			if name == "members" {
-				return runtest.FailedContext(ctx)
-			}
-			return ctx
-		}), plan)
-		expect(t, report.NoVerdict, "unverified", f.StoreBenchmark(result))
 	})
 }

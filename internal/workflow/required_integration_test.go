@@ -1,3 +1,5 @@
+//go:build integration
+
 package workflow_test
 
 import (
@@ -11,7 +13,6 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/harness/linked"
 	"github.com/etcd-drill/etcd-drill/internal/backups/fetch"
-	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
 	"github.com/etcd-drill/etcd-drill/internal/load"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
@@ -24,7 +25,6 @@ import (
 
 // TestPassedRequiresEvidence covers every workflow but the Kubernetes rehearsal, whose own package replaces its kube-apiserver.
 func TestPassedRequiresEvidence(t *testing.T) {
-	etcdtest.SkipIfShort(t)
 	t.Run("benchmark", testBenchmarkRequiresEvidence)
 	for name, run := range workflows() {
 		t.Run(name, func(t *testing.T) {
@@ -32,6 +32,11 @@ func TestPassedRequiresEvidence(t *testing.T) {
 			runtest.RequireEvidence(t, name, run)
 		})
 	}
+}
+
+func TestPassedRequiresTheMembersData(t *testing.T) {
+	t.Parallel()
+	runtest.RequireCollector(t, rehearse(""), "members")
 }
 
 // workflows returns the smallest run of each workflow.

@@ -1,3 +1,5 @@
+//go:build integration
+
 package recovery_test
 
 import (
@@ -16,9 +18,6 @@ import (
 )
 
 func TestRecoveryCode(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts etcd")
-	}
 	etcd := drilltest.Start(t, drill.DefaultSpec())
 	etcd.UseBackup(save)
 	etcd.UseRestore(restore)

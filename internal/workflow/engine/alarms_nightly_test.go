@@ -1,3 +1,5 @@
+//go:build integration && nightly
+
 package engine_test
 
 import (
@@ -5,14 +7,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
 	"github.com/etcd-drill/etcd-drill/internal/workflow/runtest"
 )
 
 func TestScenarioRecoversDuringAnAlarm(t *testing.T) {
-	etcdtest.SkipIfShort(t)
 	t.Parallel()
-	for i, test := range []struct {
+	for _, test := range []struct {
 		steps string
 		want  []string // for each recovery, the alarm that it disarms
 	}{
@@ -22,9 +22,6 @@ func TestScenarioRecoversDuringAnAlarm(t *testing.T) {
 		{"request: alarm-corrupt; kill: quorum; recover: force-new-cluster", []string{"CORRUPT"}},
 		{"backup: a; request: alarm-corrupt; kill: all; recover: replay", []string{"CORRUPT"}},
 	} {
-		if i > 0 && !etcdtest.TestsAll() {
-			break
-		}
 		t.Run(test.steps, func(t *testing.T) {
 			t.Parallel()
 			s := runtest.ScenarioSpec(3, test.steps)

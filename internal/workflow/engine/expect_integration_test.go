@@ -1,13 +1,13 @@
+//go:build integration
+
 package engine_test
 
 import (
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
-	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/internal/verdict"
@@ -38,7 +38,6 @@ func mustMiss(t *testing.T, s spec.Spec, lines ...int) report.Report {
 }
 
 func TestScenarioCuresAFullQuotaOnlyWithADefragmentation(t *testing.T) {
-	etcdtest.SkipIfShort(t)
 	t.Parallel()
 	s := runtest.ScenarioSpec(3, "expect: no-writes; fill-quota; expect: no-writes; compact; request: alarm-disarm; expect: writes; "+
 		"defragment: all; request: alarm-disarm; expect: writes; writes: 20; fill-quota")
@@ -46,40 +45,7 @@ func TestScenarioCuresAFullQuotaOnlyWithADefragmentation(t *testing.T) {
 	mustMiss(t, s, 2, 7)
 }
 
-func TestScenarioStopsWaitingForWritesAtTheQuota(t *testing.T) {
-	etcdtest.SkipIfShort(t)
-	t.Parallel()
-	s := runtest.ScenarioSpec(1, "writes: 1000000")
-	s.EtcdFlags = "quota-backend-bytes=1000000"
-	s.ValueBytes = 4096
-	result, err := workflow.Rehearse(t.Context(), s, runtest.ScenarioOptions(t))
-	if result.Result() != report.NoVerdict || err == nil || !strings.Contains(err.Error(), "NOSPACE") {
-		t.Errorf("got %s and %v; want no verdict, and the name of the alarm", result.Result(), err)
-	}
-}
-
-func TestScenarioFollowsTheLeaderThroughARollingRestart(t *testing.T) {
-	etcdtest.SkipIfShort(t)
-	t.Parallel()
-	s := runtest.ScenarioSpec(3, "move-leader: east; expect: {leader: east}; expect: {leader: m3}; restart: m3; expect: same-leader; "+
-		"compare: later; restart: all; expect: same-leader; expect: same-leader; compare")
-	s.Scenario += "\nzones: {east: [m1, m2]}"
-	s.EtcdFlags = "election-timeout=4000" // a busy machine must not cause an election
-	var down []string
-	most := 0
-	for _, change := range mustMiss(t, s, 4, 9).Scenario.MemberChanges {
-		if down = slices.DeleteFunc(down, func(name string) bool { return name == change.Member }); change.State != report.MemberRunning {
-			down = append(down, change.Member)
-		}
-		most = max(most, len(down))
-	}
-	if most != 1 {
-		t.Errorf("%d members were restarting at a time; want 1", most)
-	}
-}
-
 func TestScenarioDoesNotMeetAnRTOWhileTheWritersArePaused(t *testing.T) {
-	etcdtest.SkipIfShort(t)
 	t.Parallel()
 	opts := runtest.ScenarioOptions(t)
 	opts.Goals.RTO = new(time.Hour)

@@ -1,17 +1,17 @@
+//go:build integration && nightly
+
 package engine_test
 
 import (
 	"slices"
 	"testing"
 
-	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
 	"github.com/etcd-drill/etcd-drill/internal/render"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/workflow/runtest"
 )
 
 func TestScenarioRestartsARestoredMemberBeforeTheNextWorkloadStarts(t *testing.T) {
-	etcdtest.SkipIfShort(t)
 	t.Parallel()
 	const steps = "backup: a; writes: pause; compare: later; restore: a; kill: m1; heal: all; restart: m1; compare"
 	result := runtest.MustPass(t, runtest.ScenarioSpec(1, steps), runtest.ScenarioOptions(t))

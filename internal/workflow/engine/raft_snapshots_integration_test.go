@@ -1,10 +1,11 @@
+//go:build integration
+
 package engine_test
 
 import (
 	"strings"
 	"testing"
 
-	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/workflow"
 	"github.com/etcd-drill/etcd-drill/internal/workflow/runtest"
@@ -12,7 +13,6 @@ import (
 
 // The built-in suite has the scenarios in which members do receive a snapshot.
 func TestScenarioNoticesThatNoRaftSnapshotWasSent(t *testing.T) {
-	etcdtest.SkipIfShort(t)
 	t.Parallel()
 	s := runtest.ScenarioSpec(3, "kill: m3; request: fill-log; heal: all; expect: raft-snapshot")
 	s.EtcdFlags = "snapshot-count=100"

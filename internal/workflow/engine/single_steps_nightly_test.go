@@ -1,3 +1,5 @@
+//go:build integration && nightly
+
 package engine_test
 
 import (
@@ -6,7 +8,6 @@ import (
 	"testing"
 
 	"github.com/etcd-drill/etcd-drill/harness"
-	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
 	"github.com/etcd-drill/etcd-drill/internal/scenario"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/internal/workflow/engine"
@@ -16,7 +17,6 @@ import (
 )
 
 func TestScenarioSuspendsItsComparisons(t *testing.T) {
-	etcdtest.SkipIfShort(t)
 	t.Parallel()
 	cluster := startSteps(t, runtest.ScenarioSpec(3, ""))
 	for _, c := range []struct {
@@ -33,7 +33,6 @@ func TestScenarioSuspendsItsComparisons(t *testing.T) {
 }
 
 func TestScenarioChecksTheMemberListsAfterAChange(t *testing.T) {
-	etcdtest.SkipIfShort(t)
 	t.Parallel()
 	steps := startSteps(t, runtest.ScenarioSpec(3, ""))
 	m1 := steps.Cluster().Members()[0]
@@ -48,7 +47,6 @@ func TestScenarioChecksTheMemberListsAfterAChange(t *testing.T) {
 }
 
 func TestModelOfAlarmsMatchesEtcd(t *testing.T) {
-	etcdtest.SkipIfShort(t)
 	t.Parallel()
 	steps := []string{"compact", "defragment: all", "restart: m1"}
 	for _, request := range scenario.Requests() {

@@ -1,3 +1,5 @@
+//go:build integration
+
 package engine_test
 
 import (
@@ -10,7 +12,6 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/harness/release"
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
-	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/internal/verdict"
 	"github.com/etcd-drill/etcd-drill/internal/workflow"
@@ -18,7 +19,6 @@ import (
 )
 
 func TestScenarioChangesBuildsAndFlags(t *testing.T) {
-	etcdtest.SkipIfShort(t)
 	t.Parallel()
 	s := runtest.ScenarioSpec(1, "backup: a; upgrade: all; restart: {members: all, etcd-flag: [max-wals=7]}; "+
 		"downgrade: {members: all, by: replacement}; wipe: all; restore: {name: a, etcd: original}; upgrade: all")
@@ -62,7 +62,6 @@ func TestScenarioChangesBuildsAndFlags(t *testing.T) {
 }
 
 func TestScenarioRejectsAFlagThatABuildLacksBeforeItStarts(t *testing.T) {
-	etcdtest.SkipIfShort(t)
 	t.Parallel()
 	s := runtest.ScenarioSpec(1, "upgrade: all")
 	s.RestoreEtcd = release.Default
@@ -75,19 +74,5 @@ func TestScenarioRejectsAFlagThatABuildLacksBeforeItStarts(t *testing.T) {
 	}
 	if _, err := workflow.Rehearse(t.Context(), s, opts); !errors.Is(err, spec.ErrUsage) || !strings.Contains(err.Error(), "enable-v2") {
 		t.Errorf("got %v, want a usage error about the flag", err)
-	}
-}
-
-func TestScenarioSaysWhichMembersItUpgraded(t *testing.T) {
-	etcdtest.SkipIfShort(t)
-	t.Parallel()
-	s := runtest.ScenarioSpec(3, "pause: m1; upgrade: [m1, m2]")
-	s.RestoreEtcd = release.Default
-	result := runtest.MustPass(t, s, runtest.ScenarioOptions(t))
-	if actions := result.Scenario.Steps[1].Actions; len(actions) != 1 || !strings.HasPrefix(actions[0], "m2: ") {
-		t.Errorf("got the actions %q, want one for m2", actions)
-	}
-	if !slices.ContainsFunc(result.Verdict.Hazards, func(f verdict.Finding) bool { return strings.Contains(f.Text, "skips m1") }) {
-		t.Errorf("got the warnings %+v, want one about m1", result.Verdict.Hazards)
 	}
 }

@@ -1,3 +1,5 @@
+//go:build integration && nightly
+
 package engine_test
 
 import (
@@ -8,12 +10,10 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/act/readiness"
-	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
 	"github.com/etcd-drill/etcd-drill/internal/workflow/runtest"
 )
 
 func TestAVoterThatATestHasAddedIsNotEtcdsFault(t *testing.T) {
-	etcdtest.SkipIfShort(t)
 	t.Parallel()
 	steps := startSteps(t, runtest.ScenarioSpec(1, ""))
 	client := runtest.Must(runtest.Must(steps.Member("m1"))(t).Dial(t.Context(), harness.Patient))(t)

@@ -1,10 +1,11 @@
+//go:build integration
+
 package rehearsal_test
 
 import (
 	"context"
 	"testing"
 
-	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/internal/workflow/phase"
@@ -13,11 +14,12 @@ import (
 )
 
 func TestPassedRequiresEvidence(t *testing.T) {
-	etcdtest.SkipIfShort(t)
-	runtest.RequireEvidence(t, "Kubernetes rehearsal", func(ctx context.Context, _ *testing.T, opts phase.Options) (report.Report, error) {
-		s := runtest.SmallSpec()
-		s.Kubernetes = &spec.Kubernetes{}
-		s.BumpRevision = 1000
-		return rehearsal.RehearseWithoutAPIServer(ctx, s, opts)
-	})
+	runtest.RequireEvidence(t, "Kubernetes rehearsal", rehearseKubernetes)
+}
+
+func rehearseKubernetes(ctx context.Context, _ *testing.T, opts phase.Options) (report.Report, error) {
+	s := runtest.SmallSpec()
+	s.Kubernetes = &spec.Kubernetes{}
+	s.BumpRevision = 1000
+	return rehearsal.RehearseWithoutAPIServer(ctx, s, opts)
 }
