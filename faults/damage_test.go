@@ -15,6 +15,8 @@ import (
 
 // etcd repairs some kinds of corruption. The entry size varies the record's padding and where in a record the WAL's midpoint falls.
 func TestCorruptWALIsAChecksumMismatch(t *testing.T) {
+	defer func(usual int64) { wal.SegmentSizeBytes = usual }(wal.SegmentSizeBytes)
+	wal.SegmentSizeBytes = 1 << 20 // instead of 64 MB, most of which would be zeros
 	for size := 1; size <= 16; size++ {
 		dir := filepath.Join(t.TempDir(), "wal")
 		writeWAL(t, dir, size)

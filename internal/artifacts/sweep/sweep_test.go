@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/harness"
@@ -32,34 +33,38 @@ func (l *lateRuntime) Sweep(context.Context, string) (int, error) {
 }
 
 func TestResourceCreatedAfterRunExitIsSwept(t *testing.T) {
-	state := t.TempDir()
-	runtime := &lateRuntime{}
-	record := filepath.Join(state, "0123abcd.jsonl")
-	lines := `{"workDir":"` + filepath.Join(t.TempDir(), "gone") + `","runtime":"late"}` + "\n" + `{"kind":"network","name":"n"}` + "\n"
-	if err := os.WriteFile(record, []byte(lines), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	swept, err := Sweeper{Runtimes: []harness.Runtime{runtime}, StateDir: state}.Dead(t.Context(), "")
-	if err != nil || len(swept) != 1 || swept[0].Removed != 1 || runtime.created != 0 {
-		t.Errorf("got %+v, %v with %d remaining; want 1 resource removed and none remaining", swept, err, runtime.created)
-	}
-	if _, err := os.Stat(record); err == nil {
-		t.Error("the record still exists after the sweep")
-	}
+	synctest.Test(t, func(t *testing.T) {
+		state := t.TempDir()
+		runtime := &lateRuntime{}
+		record := filepath.Join(state, "0123abcd.jsonl")
+		lines := `{"workDir":"` + filepath.Join(t.TempDir(), "gone") + `","runtime":"late"}` + "\n" + `{"kind":"network","name":"n"}` + "\n"
+		if err := errors.Join(os.WriteFile(record, []byte(lines), 0o600), os.Chtimes(record, time.Now(), time.Now())); err != nil {
+			t.Fatal(err)
+		}
+		swept, err := Sweeper{Runtimes: []harness.Runtime{runtime}, StateDir: state}.Dead(t.Context(), "")
+		if err != nil || len(swept) != 1 || swept[0].Removed != 1 || runtime.created != 0 {
+			t.Errorf("got %+v, %v with %d remaining; want 1 resource removed and none remaining", swept, err, runtime.created)
+		}
+		if _, err := os.Stat(record); err == nil {
+			t.Error("the record still exists after the sweep")
+		}
+	})
 }
 
 func TestFutureRecordDoesNotBlockSweep(t *testing.T) {
-	state := t.TempDir()
-	record := filepath.Join(state, "0123abcd.jsonl")
-	lines := `{"runtime":"late"}` + "\n" + `{"kind":"network","name":"n"}` + "\n"
-	tomorrow := time.Now().Add(24 * time.Hour)
-	if err := errors.Join(os.WriteFile(record, []byte(lines), 0o600), os.Chtimes(record, tomorrow, tomorrow)); err != nil {
-		t.Fatal(err)
-	}
-	swept, err := Sweeper{Runtimes: []harness.Runtime{&lateRuntime{}}, StateDir: state}.Dead(t.Context(), "")
-	if err != nil || len(swept) != 1 || swept[0].Removed != 1 {
-		t.Errorf("got %+v, %v; want 1 resource removed", swept, err)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		state := t.TempDir()
+		record := filepath.Join(state, "0123abcd.jsonl")
+		lines := `{"runtime":"late"}` + "\n" + `{"kind":"network","name":"n"}` + "\n"
+		tomorrow := time.Now().Add(24 * time.Hour)
+		if err := errors.Join(os.WriteFile(record, []byte(lines), 0o600), os.Chtimes(record, tomorrow, tomorrow)); err != nil {
+			t.Fatal(err)
+		}
+		swept, err := Sweeper{Runtimes: []harness.Runtime{&lateRuntime{}}, StateDir: state}.Dead(t.Context(), "")
+		if err != nil || len(swept) != 1 || swept[0].Removed != 1 {
+			t.Errorf("got %+v, %v; want 1 resource removed", swept, err)
+		}
+	})
 }
 
 // engineRuntime is a runtime on the given engine that has no leftover resources.

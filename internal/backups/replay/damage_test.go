@@ -40,16 +40,6 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the golden files")
 
-// TestRandomDamage damages the files of real clusters, and follows what replay prints. See oracle for what it expects.
-func TestRandomDamage(t *testing.T) {
-	etcdtest.SkipIfShort(t)
-	t.Parallel()
-	t.Run("stored", testStoredDamage)
-	if etcdtest.RunsLive() {
-		t.Run("live", testLiveDamage)
-	}
-}
-
 // recordings has clusters of one and of three members, each with a complete and with a purged WAL.
 type recordings [4]recording
 
@@ -94,8 +84,10 @@ func recordDamage(t *testing.T, dir string) {
 	etcdtest.WriteValue(t, dir, stored)
 }
 
-// testStoredDamage also requires the exact results. It starts no member, which would connect to the recorded addresses of its peers.
-func testStoredDamage(t *testing.T) {
+// TestRandomDamage damages the stored files of real clusters, and follows what replay prints. See oracle for what it expects. It also
+// requires the exact results. It starts no member, which would connect to the recorded addresses of its peers.
+func TestRandomDamage(t *testing.T) {
+	t.Parallel()
 	dir := etcdtest.Fixture(t, "damage/clusters", *updateFixtures, func(dir string) { recordDamage(t, dir) })
 	stored := etcdtest.ReadValue[storedDamage](t, dir)
 	for i := range stored.Clusters {
@@ -118,7 +110,9 @@ func testStoredDamage(t *testing.T) {
 	}
 }
 
-func testLiveDamage(t *testing.T) {
+// TestRandomDamageOfLiveFiles is like TestRandomDamage, but records new clusters and starts etcd on their damaged files.
+func TestRandomDamageOfLiveFiles(t *testing.T) {
+	t.Parallel()
 	first, last := etcdtest.Seeds(t)
 	clusters := recordClusters(t, t.TempDir())
 	var unknown atomic.Uint64

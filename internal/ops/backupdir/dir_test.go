@@ -13,6 +13,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
 )
 
 func check(t *testing.T, err error) {
@@ -86,7 +88,8 @@ func (j job) run(t *testing.T, dir string) (saved, committed bool, pruning Pruni
 
 func TestRandomJobsLoseNothing(t *testing.T) {
 	deleted := 0
-	for seed := range uint64(8) {
+	from, to := etcdtest.SeedsOr(t, "0-7")
+	for seed := from; seed <= to; seed++ {
 		random := rand.New(rand.NewPCG(seed, 0))
 		dir := t.TempDir()
 		now := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)

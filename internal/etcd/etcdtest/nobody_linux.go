@@ -1,4 +1,4 @@
-package intake
+package etcdtest
 
 import (
 	"os"
@@ -8,8 +8,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// asNobody makes the test access files as the user "nobody" if it runs as root, which bypasses permission checks.
-func asNobody(t *testing.T) {
+// AsNobody makes the test access files as the user "nobody" if it runs as root, which bypasses permission checks.
+func AsNobody(t *testing.T) {
 	t.Helper()
 	if os.Geteuid() != 0 {
 		return
