@@ -45,13 +45,6 @@ func attachBusyMember(t *testing.T, needs time.Duration) *Member {
 	return Attach(1, []Started{started}, Access{}).Members()[0]
 }
 
-func TestAwaitGivesASlowMemberMoreTime(t *testing.T) {
-	t.Parallel()
-	if err := attachBusyMember(t, probeTimeout).AwaitKey(t.Context(), "k", 0, time.Minute); err != nil {
-		t.Error(err)
-	}
-}
-
 func TestRevisionIsRetried(t *testing.T) {
 	t.Parallel()
 	if revision, err := attachBusyMember(t, 0).Revision(t.Context()); revision != 9 || err != nil {

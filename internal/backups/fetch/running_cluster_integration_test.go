@@ -6,6 +6,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"io"
+	"net"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -263,5 +264,33 @@ func TestLoginErrors(t *testing.T) {
 			}
 			t.Log(err)
 		})
+	}
+}
+
+// listenSilently accepts connections but never responds. It returns its address.
+func listenSilently(t *testing.T) string {
+	t.Helper()
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = listener.Close() })
+	go func() {
+		for {
+			conn, err := listener.Accept()
+			if err != nil {
+				return
+			}
+			t.Cleanup(func() { _ = conn.Close() })
+		}
+	}()
+	return listener.Addr().String()
+}
+
+func TestPasswordLoginWithoutQuorum(t *testing.T) {
+	t.Parallel()
+	l := Living{Endpoints: []string{"http://" + listenSilently(t)}, Login: harness.Login{User: "root", Password: "secret"}}
+	if _, err := l.Survey(t.Context()); !errors.Is(err, harness.ErrNoLogin) {
+		t.Errorf("got %v, want ErrNoLogin", err)
 	}
 }

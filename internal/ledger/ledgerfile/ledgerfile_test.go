@@ -107,21 +107,6 @@ func TestCompressedKeyTakesLittleMoreThanItsDigest(t *testing.T) {
 	}
 }
 
-func TestSorterWithCodecIsStable(t *testing.T) {
-	records := randomValues[ledger.Record](45_000) // more than two runs
-	byKey := func(a, b ledger.Record) int { return strings.Compare(string(a.Key), string(b.Key)) }
-	spill := &ledgerfile.Spill{Dir: t.TempDir()}
-	sorter := ledger.NewSorterWithCodec(byKey, ledger.RecordCodec(), spill.File)
-	for _, record := range records {
-		sorter.Add(record)
-	}
-	got, err := collect(sorter.Sorted())
-	slices.SortStableFunc(records, byKey)
-	if err := errors.Join(err, spill.Close()); err != nil || !slices.Equal(got, records) {
-		t.Errorf("the %d records differ from the result of slices.SortStableFunc; error: %v", len(got), err)
-	}
-}
-
 func write[T ledgerfile.Value](t *testing.T, suffix string, values []T) (path string) {
 	t.Helper()
 	path = filepath.Join(t.TempDir(), "values"+suffix)

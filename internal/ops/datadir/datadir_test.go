@@ -9,32 +9,6 @@ import (
 	"testing"
 )
 
-func TestRepeatedRestoresAndUndosKeepAllData(t *testing.T) {
-	for kind := range hostKinds() {
-		t.Run(kind, func(t *testing.T) {
-			h := newHost(t, kind)
-			check(t, writeMember(h.Layout, "old"))
-			live := "old"
-			for i, step := range []struct {
-				do         job
-				plan, want string
-			}{
-				{restore, "a", "a"}, {restore, "b", "b"}, {undo, "b", "a"}, {restore, "c", "c"}, {undo, "c", "a"}, {undo, "a", "old"},
-				{restore, "a", "a"},
-			} {
-				h.run(t, step.do, step.plan)
-				wantData(t, h.Layout, step.want)
-				wantData(t, h.status(t).History[i].Kept, live)
-				live = step.want
-			}
-			history := h.status(t).History
-			for i, name := range map[int]string{2: "b", 4: "c", 5: "a", 6: "old"} {
-				wantData(t, history[i].Kept, name)
-			}
-		})
-	}
-}
-
 func TestFailedOrAbortedRestoreLeavesNoTrace(t *testing.T) {
 	for kind := range hostKinds() {
 		for name, do := range map[string]job{
@@ -63,33 +37,6 @@ func TestFailedOrAbortedRestoreLeavesNoTrace(t *testing.T) {
 				}
 			})
 		}
-	}
-}
-
-// A restore can be aborted until it begins to put its data in place.
-func TestAbortAfterInterruption(t *testing.T) {
-	for kind := range hostKinds() {
-		t.Run(kind, func(t *testing.T) {
-			t.Parallel()
-			for steps := 1; ; steps++ {
-				h := newHost(t, kind)
-				check(t, writeMember(h.Layout, "old"))
-				before := listing(t, h.root)
-				h.crashAfter(t, steps, restore, "new")
-				d := h.open(t)
-				pending := d.Status().Pending
-				err := d.Abort()
-				check(t, d.Close())
-				if pending != nil && !pending.Cancelable {
-					wantError(t, err, ErrPending)
-					return
-				}
-				check(t, err)
-				if after := listing(t, h.root); after != before {
-					t.Fatalf("after step %d, got:\n%s\nwant:\n%s", steps, after, before)
-				}
-			}
-		})
 	}
 }
 

@@ -3,7 +3,10 @@
 package datadir
 
 import (
+	"errors"
+	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 )
 
@@ -36,6 +39,28 @@ func TestInterruptedJobCanBeEndedAfterARemoval(t *testing.T) {
 					}
 				})
 			}
+		}
+	}
+}
+
+// Earlier releases kept a separate WAL in the WAL directory. Their jobs can be finished and undone, wherever they were interrupted.
+func TestWALThatWasKeptInTheWALDirectory(t *testing.T) {
+	for steps, crashed := 1, true; crashed; steps++ {
+		h := newHost(t, "WAL elsewhere")
+		check(t, writeMember(h.Layout, "old"))
+		crashed = h.crashAfter(t, steps, restore, "new")
+		kept, err := filepath.Glob(h.DataDir + "/etcd-drill/before-*/wal")
+		check(t, err)
+		for _, dir := range kept {
+			earlier := resolved(t, h.Layout).walSlot(filepath.Base(filepath.Dir(dir)))
+			check(t, errors.Join(os.MkdirAll(filepath.Dir(earlier), 0o700), os.Rename(dir, earlier)))
+		}
+		h.run(t, restore, "new")
+		wantData(t, h.status(t).History[0].Kept, "old")
+		h.run(t, undo, "new")
+		wantData(t, h.Layout, "old")
+		if all := listing(t, h.WALDir); strings.Contains(all, keptPrefix) {
+			t.Fatalf("after step %d, data is still kept in the WAL directory:\n%s", steps, all)
 		}
 	}
 }

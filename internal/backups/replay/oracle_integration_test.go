@@ -1,3 +1,5 @@
+//go:build integration
+
 package replay
 
 import (
@@ -100,16 +102,6 @@ func (o *oracle) note(t *testing.T, format string, args ...any) {
 	line := strings.ReplaceAll(fmt.Sprintf(format, args...), o.root+"/", "")
 	t.Log(line)
 	o.notes = append(o.notes, line)
-}
-
-func filesIn(t *testing.T, dir, pattern string) []string {
-	t.Helper()
-	names, err := fs.Glob(os.DirFS(dir), pattern)
-	check(t, err)
-	for i, name := range names {
-		names[i] = filepath.Join(dir, name)
-	}
-	return names
 }
 
 // contentOf returns nil for a missing file.
@@ -251,4 +243,14 @@ func (o *oracle) shownRevision() (shown int64) {
 		}
 	}
 	return shown
+}
+
+func filesIn(t *testing.T, dir, pattern string) []string {
+	t.Helper()
+	names, err := fs.Glob(os.DirFS(dir), pattern)
+	check(t, err)
+	for i, name := range names {
+		names[i] = filepath.Join(dir, name)
+	}
+	return names
 }

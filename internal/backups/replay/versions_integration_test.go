@@ -1,3 +1,5 @@
+//go:build integration
+
 package replay
 
 import (
@@ -16,12 +18,6 @@ import (
 	"go.etcd.io/etcd/api/v3/membershippb"
 	"go.etcd.io/raft/v3/raftpb"
 )
-
-// These tests give the files the peculiarities of older releases. TestRandomDamage runs those releases themselves.
-
-func (l raftLog) version(version string) raftLog {
-	return l.request(&pb.InternalRaftRequest{ClusterVersionSet: &membershippb.ClusterVersionSetRequest{Ver: version}})
-}
 
 // edited returns a copy of a snapshot in which some keys of one bucket have different values.
 func edited(t *testing.T, snapshot, bucket string, values map[string][]byte) string {
@@ -132,4 +128,8 @@ func TestRejectionThatDependsOnTheVersion(t *testing.T) {
 			t.Errorf("etcd %s: got %+v and %v, want revision 3 and complete = %t", version, result, err, wantComplete)
 		}
 	}
+}
+
+func (l raftLog) version(version string) raftLog {
+	return l.request(&pb.InternalRaftRequest{ClusterVersionSet: &membershippb.ClusterVersionSetRequest{Ver: version}})
 }

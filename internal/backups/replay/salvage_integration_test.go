@@ -1,3 +1,5 @@
+//go:build integration
+
 package replay
 
 import (
@@ -18,35 +20,6 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/etcdfile/salvage"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
-
-// These tests corrupt chosen pages of stored databases. TestPowerCuts in the command's package loses the writes of a real etcd.
-
-// large puts keys of which only a few fit into a page.
-func (l raftLog) large(prefix string, count int) raftLog {
-	for i := range count {
-		l = l.request(putRequest(fmt.Sprint(prefix, i), fmt.Sprint(l.last(), strings.Repeat("v", 900))))
-	}
-	return l
-}
-
-func (l raftLog) compact(revision int64) raftLog {
-	return l.request(compaction(revision))
-}
-
-// swap puts a key if it was last written at a revision.
-func (l raftLog) swap(key string, revision int64, value string) raftLog {
-	return l.request(&pb.InternalRaftRequest{Txn: &pb.TxnRequest{
-		Compare: []*pb.Compare{{Key: []byte(key), Target: pb.Compare_MOD, TargetUnion: &pb.Compare_ModRevision{ModRevision: revision}}},
-		Success: []*pb.RequestOp{{Request: &pb.RequestOp_RequestPut{RequestPut: putRequest(key, value).GetPut()}}},
-	}})
-}
-
-// putInTxn puts a key in a transaction without a condition.
-func (l raftLog) putInTxn(key, value string) raftLog {
-	return l.request(&pb.InternalRaftRequest{Txn: &pb.TxnRequest{
-		Success: []*pb.RequestOp{{Request: &pb.RequestOp_RequestPut{RequestPut: putRequest(key, value).GetPut()}}},
-	}})
-}
 
 // aged returns the part of a log that the WAL no longer has. The key oldN is from revision N+2, and revision 31 has been compacted.
 func aged() raftLog { return soleVoter().large("old", 30).compact(31) }
@@ -382,4 +355,31 @@ func TestRepeatedCreationIsNoTornValue(t *testing.T) {
 	if err != nil || result.Salvaged || !result.Complete {
 		t.Errorf("got %+v and %v, want a complete result from the database as it is", result, err)
 	}
+}
+
+// large puts keys of which only a few fit into a page.
+func (l raftLog) large(prefix string, count int) raftLog {
+	for i := range count {
+		l = l.request(putRequest(fmt.Sprint(prefix, i), fmt.Sprint(l.last(), strings.Repeat("v", 900))))
+	}
+	return l
+}
+
+func (l raftLog) compact(revision int64) raftLog {
+	return l.request(compaction(revision))
+}
+
+// swap puts a key if it was last written at a revision.
+func (l raftLog) swap(key string, revision int64, value string) raftLog {
+	return l.request(&pb.InternalRaftRequest{Txn: &pb.TxnRequest{
+		Compare: []*pb.Compare{{Key: []byte(key), Target: pb.Compare_MOD, TargetUnion: &pb.Compare_ModRevision{ModRevision: revision}}},
+		Success: []*pb.RequestOp{{Request: &pb.RequestOp_RequestPut{RequestPut: putRequest(key, value).GetPut()}}},
+	}})
+}
+
+// putInTxn puts a key in a transaction without a condition.
+func (l raftLog) putInTxn(key, value string) raftLog {
+	return l.request(&pb.InternalRaftRequest{Txn: &pb.TxnRequest{
+		Success: []*pb.RequestOp{{Request: &pb.RequestOp_RequestPut{RequestPut: putRequest(key, value).GetPut()}}},
+	}})
 }

@@ -1,3 +1,5 @@
+//go:build integration
+
 package replay
 
 import (
@@ -14,10 +16,6 @@ import (
 
 // soleVoter returns the log with which member 1 starts alone.
 func soleVoter() raftLog { return raftLog{}.change(raftpb.ConfChangeAddNode, 1).elect(2) }
-
-func compaction(revision int64) *pb.InternalRaftRequest {
-	return &pb.InternalRaftRequest{Compaction: &pb.CompactionRequest{Revision: revision}}
-}
 
 func TestResultIsNeverBelowAnIntactDatabase(t *testing.T) {
 	t.Parallel()
@@ -138,4 +136,8 @@ func TestDatabaseThatCrashesEtcdIsSkipped(t *testing.T) {
 	if err != nil || result.Revision != 3 || result.Complete || len(result.Warnings) != 1 {
 		t.Errorf("got %+v and %v, want what the WAL has, and a warning", result, err)
 	}
+}
+
+func compaction(revision int64) *pb.InternalRaftRequest {
+	return &pb.InternalRaftRequest{Compaction: &pb.CompactionRequest{Revision: revision}}
 }
