@@ -1,4 +1,5 @@
-// Package recoverytest provides an in-process etcd server and helpers to create and compare its backups. Only tests import it.
+//go:build integration || e2e || kube
+
 package recoverytest
 
 import (
@@ -10,7 +11,6 @@ import (
 	"path/filepath"
 	"sync"
 	"testing"
-	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/server/v3/embed"
@@ -21,14 +21,6 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 	"github.com/etcd-drill/etcd-drill/internal/sys/loopback"
 )
-
-// Context returns a context that is canceled when the test ends or after two minutes.
-func Context(t *testing.T) context.Context {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
-	t.Cleanup(cancel)
-	return ctx
-}
 
 // Server is an in-process etcd server.
 type Server struct {
@@ -42,7 +34,6 @@ type Server struct {
 // modify its configuration.
 func Start(t *testing.T, dir string, seat harness.Seat, initialCluster string, options ...func(*embed.Config)) *Server {
 	t.Helper()
-	etcdtest.SkipIfShort(t)
 	config := etcdtest.Config(seat.Name, dir)
 	peer := testURL(t, seat.PeerURL)
 	config.ListenPeerUrls = []url.URL{peer}

@@ -59,7 +59,6 @@ func replayed(t testing.TB, o Options, paths ...string) (Result, error) {
 }
 
 func withTools(t testing.TB, o Options, paths []string) Options {
-	etcdtest.SkipIfShort(t)
 	etcd := linked.Etcd()
 	o.Paths = paths
 	o.Etcd = cmp.Or(o.Etcd, Etcd{Etcd: etcd.Program, Etcdutl: etcd.Program, Version: etcd.Version})

@@ -1,5 +1,5 @@
-// Package loadtest runs a single-member etcd cluster in a child process, so that a test can kill or freeze a real server. A package that
-// uses it must call Main from its TestMain.
+//go:build integration || e2e || kube
+
 package loadtest
 
 import (
@@ -63,7 +63,6 @@ type Member struct {
 // StartMember starts a member with an empty data directory. The member is killed when the test finishes.
 func StartMember(t testing.TB) *Member {
 	t.Helper()
-	etcdtest.SkipIfShort(t)
 	m := &Member{dir: t.TempDir()}
 	m.Start(t)
 	return m
