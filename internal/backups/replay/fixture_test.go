@@ -3,6 +3,8 @@ package replay
 import (
 	"encoding/json"
 	"fmt"
+	"io/fs"
+	"os"
 	"path/filepath"
 	"slices"
 	"testing"
@@ -132,4 +134,14 @@ func (w *testWAL) stop() string {
 func stopped(t testing.TB, member uint64, entries raftLog, commit uint64) string {
 	t.Helper()
 	return newWAL(t, member, 7).save(entries, commit).stop()
+}
+
+func filesIn(t *testing.T, dir, pattern string) []string {
+	t.Helper()
+	names, err := fs.Glob(os.DirFS(dir), pattern)
+	check(t, err)
+	for i, name := range names {
+		names[i] = filepath.Join(dir, name)
+	}
+	return names
 }

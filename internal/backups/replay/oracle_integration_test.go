@@ -244,13 +244,3 @@ func (o *oracle) shownRevision() (shown int64) {
 	}
 	return shown
 }
-
-func filesIn(t *testing.T, dir, pattern string) []string {
-	t.Helper()
-	names, err := fs.Glob(os.DirFS(dir), pattern)
-	check(t, err)
-	for i, name := range names {
-		names[i] = filepath.Join(dir, name)
-	}
-	return names
-}
