@@ -6,7 +6,6 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/etcd-drill/etcd-drill/internal/render"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/workflow/runtest"
 )
@@ -18,7 +17,7 @@ func TestScenarioRestartsARestoredMemberBeforeTheNextWorkloadStarts(t *testing.T
 	restore := result.Scenario.Steps[3]
 	compare := result.Scenario.Steps[7]
 	loads := slices.DeleteFunc(slices.Clone(result.Phases), func(p report.Phase) bool {
-		return p.Name != render.PhaseLoad || p.StartedAt.Before(restore.StartedAt)
+		return p.Name != report.PhaseLoad || p.StartedAt.Before(restore.StartedAt)
 	})
 	if len(loads) != 1 || loads[0].StartedAt.Before(compare.StartedAt) {
 		t.Errorf("the workloads after the restore are %+v; want one that starts after the comparison at %v", loads, compare.StartedAt)

@@ -1,0 +1,52 @@
+package render
+
+import (
+	"strings"
+	"time"
+
+	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/sys/human"
+)
+
+// outageLength returns Total with the whole confirmation, during which clients could not write either.
+func outageLength(r report.RTO) time.Duration {
+	if !r.Complete {
+		return r.Total
+	}
+	return r.Total + r.Uncounted
+}
+
+// uncountedLines returns the line about RTO.Uncounted, if there is such a time.
+func uncountedLines(r report.RTO) []string {
+	if r.Uncounted == 0 {
+		return nil
+	}
+	return []string{"excludes " + human.Duration(r.Uncounted) + ": only the first 3s of confirming the loss of quorum count"}
+}
+
+// shareOf returns d as a percentage of the time until the end of the last part. There must be at least one part.
+func shareOf(r report.RTO, d time.Duration) percent {
+	last := r.Parts[len(r.Parts)-1]
+	return percent(100 * float64(d) / float64(max(last.After+last.Duration, 1)))
+}
+
+// phaseOf finds a phase by name.
+func phaseOf(r report.Report, name string) (report.Phase, bool) {
+	for _, p := range r.Phases {
+		if p.Name == name {
+			return p, true
+		}
+	}
+	return report.Phase{}, false
+}
+
+// longPhases lists the phases of the recovery that took a tenth of a second or more.
+func longPhases(r report.Report) string {
+	var phases []string
+	for _, part := range r.RTO.Parts {
+		if part.Name != report.PartAgree && part.Duration >= 100*time.Millisecond {
+			phases = append(phases, StepLabel(part.Name)+" "+human.Duration(part.Duration))
+		}
+	}
+	return strings.Join(phases, ", ")
+}
