@@ -34,3 +34,8 @@ func usedTestCluster(r report.Report) bool {
 	_, started := phaseOf(r, report.PhaseStart)
 	return started || r.Identity.NewCluster != 0 || r.Runbook != nil || r.Interrupted != nil
 }
+
+// usedOwnCode reports whether the user's code has taken part in the recovery.
+func usedOwnCode(r report.Report) bool {
+	return r.Runbook != nil || r.Plan != nil && r.Plan.SavedBy+r.Plan.RestoredBy != ""
+}

@@ -24,8 +24,8 @@ func uncountedLines(r report.RTO) []string {
 	return []string{"excludes " + human.Duration(r.Uncounted) + ": only the first 3s of confirming the loss of quorum count"}
 }
 
-// shareOf returns d as a percentage of the time until the end of the last part. There must be at least one part.
-func shareOf(r report.RTO, d time.Duration) percent {
+// rtoShare returns d as a percentage of the time until the end of the last part. There must be at least one part.
+func rtoShare(r report.RTO, d time.Duration) percent {
 	last := r.Parts[len(r.Parts)-1]
 	return percent(100 * float64(d) / float64(max(last.After+last.Duration, 1)))
 }
