@@ -6,6 +6,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"syscall"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
@@ -28,3 +29,12 @@ var _ = Describe("disk faults", Label("soak", "defects"), func() {
 		Expect(p.report().Verdict.Findings).To(ContainElement(findingOf("", wantFinding{verdict.Lost, readiness.ErrLostWAL.Error()})))
 	})
 })
+
+// A test that times out dies of a panic, as a Go program does on SIGQUIT.
+var _ = DescribeTable("disk faults leave nothing behind if a run ends while disks hang", Label("soak"), leavesNothingWhileDisksHang,
+	Entry("in containers, by SIGKILL", host.Docker, syscall.SIGKILL, false),
+	Entry("in containers, by Ctrl-C after the helper was killed", host.Docker, syscall.SIGINT, true),
+	Entry("in containers, by Ctrl-C", host.Docker, syscall.SIGINT, false),
+	Entry("in containers, by a crash", host.Docker, syscall.SIGQUIT, false),
+	Entry("in local processes, by a crash", host.Process, syscall.SIGQUIT, false),
+)

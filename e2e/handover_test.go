@@ -8,6 +8,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
 
@@ -94,14 +95,29 @@ func handovers() map[string]handover {
 	}
 }
 
-// Every feature runs with a proxy in the environment, which must not receive any request.
-var _ = Describe("another program reaches the cluster", Label("nightly"), func() {
+var _ = Describe("another program reaches the cluster", Label("nightly"), func() { declareHandovers(true) })
+
+// declareHandovers declares either the sample, which has every feature, and both runtimes with and without TLS, or all other
+// combinations. Every feature runs with a proxy in the environment, which must not receive any request.
+func declareHandovers(sample bool) {
+	samples := []string{
+		"check --verify, docker, TLS",
+		"check --verify, process",
+		"check --kubernetes, docker, TLS",
+		"rehearse --verify, process, TLS",
+		"rehearse --app, docker",
+		"rehearse --runbook, process, TLS",
+		"open, process, TLS",
+	}
 	for feature, run := range handovers() {
 		for _, runtime := range []host.Choice{host.Docker, host.Process} {
 			for suffix, args := range map[string][]string{"": nil, ", TLS": {"--tls"}} {
 				name := fmt.Sprintf("%s, %s%s", feature, runtime, suffix)
 				if feature == "rehearse --runbook" && runtime == host.Docker || feature == "open" && args == nil {
 					continue // these combinations do not exist
+				}
+				if slices.Contains(samples, name) != sample {
+					continue
 				}
 				if args == nil && strings.HasPrefix(feature, "check") {
 					args = []string{"--tls=false"}
@@ -128,4 +144,4 @@ var _ = Describe("another program reaches the cluster", Label("nightly"), func()
 			}
 		}
 	}
-})
+}
