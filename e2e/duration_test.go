@@ -55,7 +55,7 @@ var _ = Describe("rehearse --duration", func() {
 		Expect(summaryOf(p).Exploration.Findings).To(HaveLen(1))
 	})
 
-	It("stops at the first failure, and prints a command that replays it", Label("nightly"), func(ctx SpecContext) {
+	It("stops at the first failure, and prints a command that replays it", func(ctx SpecContext) {
 		p := processUser().run("rehearse", shortRehearsal("--duration", "1h", "--members", "1", "--keys", "300", "--max-lost", "0")...)
 		p.expectExit(ctx, 1)
 		summary := summaryOf(p)

@@ -69,7 +69,7 @@ var _ = Describe("gameday", func() {
 			MatchRegexp(`(?s)replay.*restore`), int64(100)),
 	)
 
-	It("fails players who lose more than the target, and says that the loss was avoidable", Label("nightly"), func(ctx SpecContext) {
+	It("fails players who lose more than the target, and says that the loss was avoidable", func(ctx SpecContext) {
 		u := processUser()
 		stdin, enter := io.Pipe()
 		u.stdin = stdin

@@ -21,7 +21,7 @@ func seeds(defaults string) (all []uint64) {
 		first, firstErr := strconv.ParseUint(from, 10, 32)
 		last, lastErr := strconv.ParseUint(cmp.Or(to, from), 10, 32)
 		if firstErr != nil || lastErr != nil || first > last {
-			It("has valid seeds", Label("nightly"), func() { Fail(envSeeds + " must list numbers or ranges, for example 7,20-100") })
+			It("has valid seeds", func() { Fail(envSeeds + " must list numbers or ranges, for example 7,20-100") })
 			return nil
 		}
 		for seed := first; seed <= last; seed++ {
