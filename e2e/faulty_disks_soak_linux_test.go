@@ -16,7 +16,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verdict"
 )
 
-var _ = Describe("disk faults", Label("soak", "defects"), func() {
+var _ = Describe("disk faults", Label("soak"), func() {
 	It("reveal in containers that etcd does not sync its WAL", func(ctx SpecContext) {
 		u := userWithDiskFaults(host.Docker)
 		image := "etcd-drill-defect:" + strings.ToLower(filepath.Base(u.home))
