@@ -72,7 +72,7 @@ func newDraw(seed uint64) draw {
 func pick[T any](random *rand.Rand, choices []T) T { return choices[random.IntN(len(choices))] }
 
 func TestDamageIsNeverGreen(t *testing.T) {
-	first, last := seeds(t, uint64(len(entryPoints())))
+	first, last := etcdtest.SeedsOr(t, fmt.Sprint("1-", len(entryPoints())))
 	program := buildProgram(t)
 	for seed := first; seed <= last; seed++ {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
@@ -94,14 +94,6 @@ func TestDamageIsNeverGreen(t *testing.T) {
 			g.Expect(got.report.Result()).To(gomega.Equal(report.Passed), "the run without damage:\n%s", got.text)
 		})
 	}
-}
-
-// seeds returns the range that E2E_SEEDS selects. The default is 1 to last.
-func seeds(t *testing.T, last uint64) (uint64, uint64) {
-	if os.Getenv("E2E_SEEDS") == "" {
-		return 1, last
-	}
-	return etcdtest.Seeds(t)
 }
 
 // builtProgram returns the binary that make has built, or builds it once, in the directory that TestMain removes.

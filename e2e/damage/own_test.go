@@ -12,6 +12,7 @@ import (
 	"github.com/onsi/gomega"
 
 	"github.com/etcd-drill/etcd-drill/drill"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
@@ -130,7 +131,7 @@ func (d ownDraw) String() string {
 }
 
 func TestChangedRestoreIsNeverGreen(t *testing.T) {
-	first, last := seeds(t, 3)
+	first, last := etcdtest.SeedsOr(t, "1-3")
 	testOwnDraws(t, first, last)
 }
 

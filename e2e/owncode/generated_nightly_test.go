@@ -45,10 +45,7 @@ type logging struct{ testing.TB }
 func (l logging) Error(args ...any) { l.Log(args...) }
 
 func TestGeneratedDefectsFailUnlessTheyAreKnown(t *testing.T) {
-	first, last := uint64(1), uint64(15)
-	if os.Getenv("E2E_SEEDS") != "" {
-		first, last = etcdtest.Seeds(t)
-	}
+	first, last := etcdtest.SeedsOr(t, "1-15")
 	for seed := first; seed <= last; seed++ {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) { testDefect(t, seed) })
 	}
