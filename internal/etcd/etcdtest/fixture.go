@@ -29,7 +29,6 @@ const sizeRecord = "ETCDDRILL.size"
 // Never start etcd on the stored files of a cluster with several members, because it would connect to the recorded peer addresses.
 func Fixture(t testing.TB, name string, update bool, record func(dir string)) string {
 	t.Helper()
-	SkipIfShort(t)
 	path := filepath.Join("testdata", name+".tar.zst")
 	if update {
 		if os.Getpagesize() != PageBytes {
@@ -129,13 +128,6 @@ func Golden(t testing.TB, name string, update bool, lines ...string) {
 		t.Errorf("the result differs from %s. If that is intended, run this test with -update.\ngot:\n%swant:\n%s", path, got, want)
 	}
 }
-
-// TestsAll reports whether `make test-all` runs the test, which then tries its slow variants too.
-func TestsAll() bool { return os.Getenv("TEST_ALL") != "" }
-
-// RunsLive reports whether a test with a fixture should also run on the files of a live etcd, whose pages differ from run to run. That is
-// the case if TEST_ALL or E2E_SEEDS is set.
-func RunsLive() bool { return TestsAll() || os.Getenv("E2E_SEEDS") != "" }
 
 // Seeds returns the range that E2E_SEEDS selects, as one number or as FIRST-LAST. The default is 1-20.
 func Seeds(t testing.TB) (first, last uint64) {

@@ -1,5 +1,5 @@
-// Package etcdtest runs an etcd server inside a test process, and stores the files that etcd has written as fixtures. Only
-// tests import it.
+//go:build integration || e2e || kube
+
 package etcdtest
 
 import (
@@ -28,18 +28,9 @@ func Config(name, dir string) *embed.Config {
 	return config
 }
 
-// SkipIfShort skips an integration test, such as one that starts an etcd server, if the tests run with -short.
-func SkipIfShort(t testing.TB) {
-	t.Helper()
-	if testing.Short() {
-		t.Skip("integration test; run without -short, or run make test SUITES=integration")
-	}
-}
-
 // Start starts a server, which is closed when the test ends. It does not wait for the server, which may need other members to become ready.
 func Start(t testing.TB, config *embed.Config) *embed.Etcd {
 	t.Helper()
-	SkipIfShort(t)
 	etcd, err := embed.StartEtcd(config)
 	if err != nil {
 		t.Fatal(err)
