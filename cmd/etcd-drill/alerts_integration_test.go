@@ -27,6 +27,7 @@ func promtool(t *testing.T, input string, args ...string) {
 }
 
 func TestAlertRules(t *testing.T) {
+	t.Parallel()
 	promtool(t, "", "check", "rules", "../../deploy/alerts.yaml")
 	promtool(t, "", "test", "rules", "../../deploy/alerts_test.yaml")
 }
@@ -40,6 +41,7 @@ type alertTests struct {
 }
 
 func TestAlertTestsUseRealSeries(t *testing.T) {
+	t.Parallel()
 	d := newJobDir(t)
 	d.write("good.db", validBackup(d))
 	d.write("old.db", validBackup(d))
@@ -109,6 +111,7 @@ func statusSeries(files []string) map[string]string {
 
 // TestDocumentedCronLine runs the crontab entry in docs/backup.md as cron does, with its absolute paths moved to a temporary directory.
 func TestDocumentedCronLine(t *testing.T) {
+	t.Parallel()
 	d := newJobDir(t)
 	page, err := os.ReadFile("../../docs/backup.md")
 	d.check(err)

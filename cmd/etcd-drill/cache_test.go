@@ -66,6 +66,7 @@ func sorted(names ...string) []string {
 	return names
 }
 
+// This test is serial, because a child that a parallel test is starting would briefly inherit the dry run's locks.
 func TestCleanCacheKeepsOtherFiles(t *testing.T) {
 	dir := t.TempDir()
 	createFiles(t, dir, slices.Concat(cachedFiles(), lockFiles(), otherFiles())...)

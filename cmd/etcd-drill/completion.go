@@ -56,11 +56,11 @@ func completeAllFlags(root *cobra.Command, args []string) {
 var bashCompletionFallback string
 
 // addCompletion adds the commands that generate shell completion scripts and man pages.
-func addCompletion(root *cobra.Command) {
+func addCompletion(proc *process, root *cobra.Command) {
 	root.AddCommand(newManPages())
 	root.InitDefaultCompletionCmd()
 	completion, _, _ := root.Find([]string{"completion"})
-	completion.Args = noCommand // by default, an unknown shell prints the help and exits with 0
+	completion.Args = noCommand(proc) // by default, an unknown shell prints the help and exits with 0
 	completion.RunE = func(cmd *cobra.Command, _ []string) error { return cmd.Help() }
 	bash, _, _ := completion.Find([]string{"bash"})
 	bash.Long = "Prints the completion script for bash. To load it, add this line to ~/.bashrc:\n\n  source <(etcd-drill completion bash)"

@@ -51,7 +51,7 @@ printf '%%s\n' "${COMPREPLY[@]}"`, programEnv, self, "etcd-drill "+line))
 
 func TestEveryDocumentedFlagIsCompleted(t *testing.T) {
 	t.Parallel()
-	for _, cmd := range documentedCommands(newRoot()) {
+	for _, cmd := range documentedCommands(newRoot(new(process))) {
 		if cmd.DisableFlagParsing { // an embedded tool
 			continue
 		}
@@ -63,12 +63,12 @@ func TestEveryDocumentedFlagIsCompleted(t *testing.T) {
 		if hasAdvancedFlags(cmd) {
 			want = append(want, helpAll)
 		}
-		out, err := program(t, args...).Output()
-		got := slices.DeleteFunc(strings.Fields(string(out)), func(word string) bool { return !strings.HasPrefix(word, "--") })
+		out, _ := runInProcess(t, nil, exitPassed, args...)
+		got := slices.DeleteFunc(strings.Fields(out), func(word string) bool { return !strings.HasPrefix(word, "--") })
 		slices.Sort(got)
 		slices.Sort(want)
-		if err != nil || !slices.Equal(got, want) {
-			t.Errorf("%s: got error %v and completions %q, want %q", cmd.CommandPath(), err, got, want)
+		if !slices.Equal(got, want) {
+			t.Errorf("%s: got the completions %q, want %q", cmd.CommandPath(), got, want)
 		}
 	}
 }

@@ -3,7 +3,6 @@ package main
 import (
 	"fmt"
 	"io"
-	"os"
 	"strings"
 	"sync"
 	"time"
@@ -22,7 +21,7 @@ import (
 // console shows progress on standard error. On a terminal, it redraws a single line. Otherwise, it prints a line for each phase and repeats
 // it after statusline.Interval without output.
 type console struct {
-	out      *os.File
+	proc     *process
 	terminal bool
 	quiet    bool
 	terse    bool // in a log, show only the keepalive lines
@@ -40,11 +39,11 @@ type console struct {
 // eraseLine moves the cursor to the first column and erases the line.
 const eraseLine = "\r\x1b[K"
 
-// newConsole starts a console that writes to out. The caller must close it.
-func newConsole(out *os.File) *console {
+// newConsole starts a console. The caller must close it.
+func newConsole(proc *process) *console {
 	c := &console{
-		out:       out,
-		terminal:  term.IsTerminal(int(out.Fd())) && os.Getenv("CI") == "",
+		proc:      proc,
+		terminal:  term.IsTerminal(int(proc.stderr.Fd())) && proc.getenv("CI") == "",
 		stop:      make(chan struct{}),
 		since:     time.Now(),
 		lastShown: time.Now(),
@@ -147,10 +146,10 @@ func (c *console) show() {
 	}
 	line = strings.Map(printableRune, line)
 	if c.terminal {
-		fmt.Fprintf(report.InertWriter{Out: c.out}, "%s%s", eraseLine, c.truncate(line))
+		fmt.Fprintf(report.InertWriter{Out: c.proc.stderr}, "%s%s", eraseLine, c.truncate(line))
 		return
 	}
-	fmt.Fprintln(wrapped(c.out), line)
+	fmt.Fprintln(c.proc.textErr(), line)
 }
 
 // printableRune replaces an unprintable character with a space. Progress lines can include errors from etcd and the container engine, which
@@ -164,7 +163,7 @@ func printableRune(r rune) rune {
 
 // truncate shortens the line to the current terminal width, because a wrapped line cannot be erased.
 func (c *console) truncate(line string) string {
-	width := terminalWidth(c.out)
+	width := terminalWidth(c.proc.stderr)
 	if width < 2 {
 		return line
 	}
@@ -176,7 +175,7 @@ func (c *console) pause() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.terminal {
-		io.WriteString(c.out, eraseLine) //nolint:errcheck // a failed write to standard error cannot be reported
+		io.WriteString(c.proc.stderr, eraseLine) //nolint:errcheck // a failed write to standard error cannot be reported
 	}
 	c.text = ""
 }

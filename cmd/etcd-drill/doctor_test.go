@@ -9,6 +9,7 @@ import (
 )
 
 func TestDoctorOutput(t *testing.T) {
+	t.Parallel()
 	diagnosis := doctor.Diagnosis{Findings: []doctor.Finding{
 		{What: "etcd 3.7", State: doctor.Yes, Detail: "embedded in etcd-drill", Impact: "tests can start etcd"},
 		{

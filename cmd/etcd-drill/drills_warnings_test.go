@@ -8,6 +8,7 @@ import (
 )
 
 func TestRepeatedDrillsShowEachWarningOnce(t *testing.T) {
+	t.Parallel()
 	var batch drillBatch
 	first := batch.unseenWarnings(report.WithSpecWarnings(report.Report{}, []string{"12 revisions"}))
 	second := batch.unseenWarnings(report.WithSpecWarnings(report.Report{}, []string{"7 revisions", "unused"}))

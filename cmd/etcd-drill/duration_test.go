@@ -9,6 +9,7 @@ import (
 )
 
 func TestDurationFlag(t *testing.T) {
+	t.Parallel()
 	for text, want := range map[string]time.Duration{
 		"60s": time.Minute, "1.5m": 90 * time.Second, "1h30m": 90 * time.Minute, "7d": 168 * time.Hour, "0": 0, " 2m ": 2 * time.Minute,
 		"1d12h": 36 * time.Hour, "1.5d": 36 * time.Hour, "2w": 14 * 24 * time.Hour, "1y": 365 * 24 * time.Hour, "30m1h": 90 * time.Minute,

@@ -98,6 +98,7 @@ func runDoctor(t *testing.T, cmd *exec.Cmd) (string, doctor.Finding) {
 }
 
 func TestProcessRuntimeDoesNotContactEngine(t *testing.T) {
+	t.Parallel()
 	engine := (&fakeEngine{os: runtime.GOOS}).start(t)
 	selected, finding := runDoctor(t, engine.command(t, "doctor", "--runtime", "process"))
 	if selected != "process" || finding.State != doctor.Unknown {
@@ -116,6 +117,7 @@ func TestProcessRuntimeDoesNotContactEngine(t *testing.T) {
 }
 
 func TestDoctorSelectsRuntimeForEnginePlatform(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		engine      *fakeEngine
 		flags, want string
@@ -133,12 +135,14 @@ func TestDoctorSelectsRuntimeForEnginePlatform(t *testing.T) {
 
 // The fake engine cannot run containers, so the check passes only with local processes.
 func TestAutoUsesLocalProcessesIfEngineCannotRunEmbeddedEtcd(t *testing.T) {
+	t.Parallel()
 	engine := (&fakeEngine{os: "plan9"}).start(t)
 	requireExit(t, engine.command(t, "check", realSnapshot(t), "--members", "1", "--etcd", "3.7"), exitPassed)
 }
 
 // If testcontainers does not know the context's engine, it searches for another one, and fails if there is none.
 func TestDockerContextSelectsEngine(t *testing.T) {
+	t.Parallel()
 	engine := (&fakeEngine{os: runtime.GOOS}).start(t)
 	configDir := t.TempDir()
 	metaDir := filepath.Join(configDir, "contexts", "meta", fmt.Sprintf("%x", sha256.Sum256([]byte("colima"))))
@@ -161,6 +165,7 @@ func TestDockerContextSelectsEngine(t *testing.T) {
 }
 
 func TestCorruptDockerConfigIsAnError(t *testing.T) {
+	t.Parallel()
 	path := filepath.Join(t.TempDir(), "config.json")
 	if err := os.WriteFile(path, []byte(`{"currentContext": "coli`), 0o600); err != nil {
 		t.Fatal(err)
@@ -175,6 +180,7 @@ func TestCorruptDockerConfigIsAnError(t *testing.T) {
 }
 
 func TestCleanWithProcessRuntimeRemovesDeadContainerRun(t *testing.T) {
+	t.Parallel()
 	engine := (&fakeEngine{os: runtime.GOOS}).start(t)
 	stateDir := t.TempDir()
 	id := harness.NewRunID()
@@ -191,6 +197,7 @@ func TestCleanWithProcessRuntimeRemovesDeadContainerRun(t *testing.T) {
 }
 
 func TestCleanDoesNotDenyARunThatItCannotRemove(t *testing.T) {
+	t.Parallel()
 	engine := (&fakeEngine{os: runtime.GOOS}).start(t)
 	stateDir := t.TempDir()
 	id := harness.NewRunID()

@@ -15,7 +15,7 @@ func TestRestoresRefuseUnsafeEtcdFlags(t *testing.T) {
 		"election-timeout=2s":             "election-timeout=2000",
 	} {
 		for _, command := range []string{"check", "bench"} {
-			output := requireExit(t, userCommand(t, command, realSnapshot(t), "--runtime", "process", "--etcd-flag", setting), exitUsage)
+			output := usageErrorOf(t, nil, command, realSnapshot(t), "--etcd-flag", setting)
 			NewWithT(t).Expect(output).To(ContainSubstring(want))
 		}
 	}

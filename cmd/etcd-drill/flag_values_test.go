@@ -30,7 +30,7 @@ func TestMistypedValuesGetASuggestion(t *testing.T) {
 		"runbook a.db --for kubadm":                    "kubeadm",
 		"check " + realSnapshot(t) + " --read on":      "one",
 	} {
-		output := requireExit(t, userCommand(t, strings.Fields(line)...), exitUsage)
+		output := usageErrorOf(t, nil, strings.Fields(line)...)
 		if _, got, _ := strings.Cut(output, "Did you mean "); strings.TrimSuffix(got, "?\n") != want {
 			t.Errorf("%s: got %q, want the suggestion %q", line, output, want)
 		}
@@ -56,7 +56,7 @@ func TestOverriddenFlagsAreReported(t *testing.T) {
 		"observe URL --rto 1m -- test --rto 2m":        "",
 		"etcdctl get a -w json -w simple":              "",
 	} {
-		warnings, err := overriddenFlags(scanCommandLine(newRoot(), strings.Fields(line)))
+		warnings, err := overriddenFlags(new(process), scanCommandLine(newRoot(new(process)), strings.Fields(line)))
 		got := strings.Join(warnings, "\n")
 		if err != nil {
 			got = err.Error()
@@ -70,11 +70,8 @@ func TestOverriddenFlagsAreReported(t *testing.T) {
 func TestOverriddenFlagDoesNotChangeTheResult(t *testing.T) {
 	t.Parallel()
 	g := NewWithT(t)
-	want, err := userCommand(t, "version", "-w", "json").Output()
-	g.Expect(err).NotTo(HaveOccurred())
-	var stderr strings.Builder
-	cmd := userCommand(t, "version", "-w", "simple", "-w", "json")
-	cmd.Stderr = &stderr
-	g.Expect(cmd.Output()).To(Equal(want))
-	g.Expect(stderr.String()).To(ContainSubstring("only --write-out=json is used"))
+	want, _ := runInProcess(t, nil, exitPassed, "version", "-w", "json")
+	stdout, stderr := runInProcess(t, nil, exitPassed, "version", "-w", "simple", "-w", "json")
+	g.Expect(stdout).To(Equal(want))
+	g.Expect(stderr).To(ContainSubstring("only --write-out=json is used"))
 }

@@ -6,6 +6,7 @@ import (
 )
 
 func TestEarlyInputDoesNotEndGame(t *testing.T) {
+	t.Parallel()
 	typed, keyboard := io.Pipe()
 	entered := notifyOnEnter(typed)
 	for range 2 { // the second write returns only after the first line has been delivered or dropped

@@ -1,14 +1,11 @@
 package main
 
-import (
-	"os"
-	"strings"
-)
+import "strings"
 
 // expandHome replaces ~ with the home directory in flags such as --out=~/report and --etcd=~/old,~/new, where shells do not expand it.
-func expandHome(args []string) []string {
-	home, err := os.UserHomeDir()
-	if err != nil {
+func expandHome(proc *process, args []string) []string {
+	home := proc.getenv("HOME")
+	if home == "" {
 		return args
 	}
 	replacer := strings.NewReplacer("=~/", "="+home+"/", ",~/", ","+home+"/", " ~/", " "+home+"/")

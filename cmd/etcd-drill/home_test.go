@@ -6,7 +6,8 @@ import (
 
 // Shells do not expand the ~ in --data-dir=~/etcd-new.
 func TestExpandHome(t *testing.T) {
-	t.Setenv("HOME", "/home/me")
+	t.Parallel()
+	proc := &process{env: []string{"HOME=/home/me"}}
 	for arg, want := range map[string]string{
 		"--data-dir=~/new":              "--data-dir=/home/me/new",
 		"--etcd=~/old,~/new":            "--etcd=/home/me/old,/home/me/new",
@@ -14,7 +15,7 @@ func TestExpandHome(t *testing.T) {
 		"--canary=~/time":               "--canary=~/time", // a key
 		"~/a.db":                        "~/a.db",          // a literal file name, or the shell would have expanded it
 	} {
-		if got := expandHome([]string{arg}); got[0] != want {
+		if got := expandHome(proc, []string{arg}); got[0] != want {
 			t.Errorf("%s: got %q, want %q", arg, got, want)
 		}
 	}

@@ -245,6 +245,7 @@ func TestInspectQuotesLineBreaks(t *testing.T) {
 }
 
 func TestInspectWarnsOfACorruptCluster(t *testing.T) {
+	t.Parallel()
 	row := backupRow{Source: &recovery.Source{Alarms: []ledger.Alarm{{Type: "CORRUPT"}}}}
 	if warnings := row.warnings(); len(warnings) != 1 || !strings.Contains(warnings[0], "CORRUPT") {
 		t.Errorf("got warnings %q, want one that mentions CORRUPT", warnings)

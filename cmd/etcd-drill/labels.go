@@ -3,7 +3,6 @@ package main
 import (
 	"errors"
 	"fmt"
-	"os"
 	"regexp"
 	"strings"
 	"unicode"
@@ -42,9 +41,9 @@ func givenLabels(flags *pflag.FlagSet) []string {
 }
 
 // parseLabels returns the labels from the environment and then those from --label. As in docker and kubectl, a key's last value counts.
-func parseLabels(flags *pflag.FlagSet) (map[string]string, error) {
+func parseLabels(proc *process, flags *pflag.FlagSet) (map[string]string, error) {
 	labels := map[string]string{}
-	for line := range strings.Lines(os.Getenv(envLabels)) {
+	for line := range strings.Lines(proc.getenv(envLabels)) {
 		if line = strings.TrimSpace(line); line == "" {
 			continue
 		}

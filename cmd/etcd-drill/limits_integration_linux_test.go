@@ -22,6 +22,7 @@ func skipUnderRace(t *testing.T) {
 }
 
 func TestResourceLimitGivesNoVerdict(t *testing.T) {
+	t.Parallel()
 	skipUnderRace(t)
 	runbook := writeScript(t, "#!/bin/sh\nexec etcdutl snapshot restore \"$DRILL_BACKUP\" --data-dir restored\n")
 	for name, c := range map[string]struct {
@@ -44,6 +45,7 @@ func TestResourceLimitGivesNoVerdict(t *testing.T) {
 }
 
 func TestDatabaseTooLargeToMapIsNotCorrupt(t *testing.T) {
+	t.Parallel()
 	skipUnderRace(t)
 	dir := t.TempDir()
 	backup{name: "db", values: "abc", unhashed: true}.write(t, dir)
@@ -57,6 +59,7 @@ func TestDatabaseTooLargeToMapIsNotCorrupt(t *testing.T) {
 }
 
 func TestCorruptBackupFailsUnderResourceLimit(t *testing.T) {
+	t.Parallel()
 	skipUnderRace(t)
 	data, err := os.ReadFile(realSnapshot(t))
 	if err != nil {

@@ -8,6 +8,7 @@ import (
 )
 
 func TestEmbeddedEtcdIsDefaultVersion(t *testing.T) {
+	t.Parallel()
 	if got := linked.Etcd().Version; got != release.Default {
 		t.Errorf("got embedded etcd %s, want the default version %s", got, release.Default)
 	}

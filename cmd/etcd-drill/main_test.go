@@ -9,6 +9,7 @@ import (
 )
 
 func TestRepeatedSignalsAreDebounced(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		delay    time.Duration // between the two signals
 		wantQuit bool

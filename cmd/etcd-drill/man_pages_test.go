@@ -8,8 +8,9 @@ import (
 )
 
 func TestManPagesCoverEveryCommandAndFlag(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
-	root := newRoot()
+	root := newRoot(new(process))
 	root.SetArgs([]string{"__man", dir})
 	if err := root.Execute(); err != nil {
 		t.Fatal(err)
@@ -18,7 +19,7 @@ func TestManPagesCoverEveryCommandAndFlag(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, cmd := range newRoot().Commands() {
+	for _, cmd := range newRoot(new(process)).Commands() {
 		name := "etcd-drill-" + cmd.Name()
 		page, err := os.ReadFile(filepath.Join(dir, name+".1"))
 		listed := strings.Contains(string(index), ".BR "+roffEscape(name)+" (1)")
@@ -34,6 +35,7 @@ func TestManPagesCoverEveryCommandAndFlag(t *testing.T) {
 }
 
 func TestHelpTextIsNotInterpretedAsRoff(t *testing.T) {
+	t.Parallel()
 	const text = ".drill holds runs.\n'a' is a key.\n\n  check --rto \\\n  1m"
 	const want = ".PP\n\\&.drill holds runs.\n\\(aqa\\(aq is a key.\n.PP\n.nf\n  check \\-\\-rto \\e\n  1m\n.fi\n"
 	if got := roffParagraphs(text); got != want {

@@ -14,7 +14,8 @@ import (
 )
 
 func TestMessagesNameOnlyExistingCommands(t *testing.T) {
-	root := newRoot()
+	t.Parallel()
+	root := newRoot(new(process))
 	root.InitDefaultCompletionCmd()
 	mention := regexp.MustCompile("`etcd-drill ([a-z]+)[^`\n]*`")
 	check := func(path string, _ fs.DirEntry, err error) error {
@@ -35,6 +36,7 @@ func TestMessagesNameOnlyExistingCommands(t *testing.T) {
 }
 
 func TestFlagsCauseNoWarningsAboutFields(t *testing.T) {
+	t.Parallel()
 	g := NewWithT(t)
 	r, flags := parseCommandLine(t, "--members 1")
 	g.Expect(r.validate(flags)).To(Succeed())

@@ -15,6 +15,7 @@ import (
 const latin1 = "m\xe4rz"
 
 func TestPathsNeedNotBeUTF8(t *testing.T) {
+	t.Parallel()
 	dir := filepath.Join(t.TempDir(), latin1)
 	backups := filepath.Join(dir, "backups")
 	if err := os.MkdirAll(backups, 0o700); err != nil {

@@ -17,7 +17,7 @@ func TestMain(m *testing.M) {
 	linked.Main()
 	// A worker that ran the tests would start further workers recursively.
 	if os.Getenv(programEnv) != "" || slices.Contains(os.Args, workerCommand) {
-		os.Exit(run(os.Args[1:]))
+		os.Exit(run(realProcess()))
 	}
 	etcdtest.ClearCIEnvironment()
 	os.Exit(m.Run())

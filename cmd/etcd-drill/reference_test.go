@@ -41,8 +41,8 @@ On a terminal, text is wrapped to its width; paths, URLs and commands are never 
 `
 
 func TestCLIReference(t *testing.T) {
-	clearDefaults(t)
-	want := reference(newRoot())
+	t.Parallel()
+	want := reference(newRoot(new(process)))
 	if *update {
 		if err := os.WriteFile(referencePath, []byte(want), 0o644); err != nil {
 			t.Fatal(err)
@@ -108,7 +108,8 @@ func inline(text string) string {
 }
 
 func TestEveryFlagHasATopicAndAPlaceholder(t *testing.T) {
-	for _, cmd := range newRoot().Commands() {
+	t.Parallel()
+	for _, cmd := range newRoot(new(process)).Commands() {
 		if !cmd.IsAvailableCommand() {
 			continue
 		}

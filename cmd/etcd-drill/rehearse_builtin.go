@@ -25,8 +25,8 @@ const builtinSuite = "builtin"
 
 // loadScenarios returns the scenarios that --scenario selects.
 func (r *rehearseCommand) loadScenarios(flags *pflag.FlagSet) (scenarioSet, error) {
-	if !selectsBuiltin(r.scenario) {
-		return readScenarioSet(r.scenario)
+	if !selectsBuiltin(r.proc, r.scenario) {
+		return readScenarioSet(r.proc, r.scenario)
 	}
 	selected := path.Clean(filepath.ToSlash(r.scenario))
 	if selected == upgradeSuite || path.Dir(selected) == upgradeSuite {
@@ -48,9 +48,9 @@ func (r *rehearseCommand) loadScenarios(flags *pflag.FlagSet) (scenarioSet, erro
 
 // selectsBuiltin reports whether a value of --scenario refers to the embedded files. Anything named builtin in the working directory hides
 // all of them, so that a mistyped name of the user's own file never runs a different one.
-func selectsBuiltin(value string) bool {
+func selectsBuiltin(proc *process, value string) bool {
 	first, _, _ := strings.Cut(filepath.ToSlash(value), "/")
-	_, err := os.Lstat(builtinSuite)
+	_, err := os.Lstat(proc.path(builtinSuite))
 	return first == builtinSuite && os.IsNotExist(err)
 }
 

@@ -16,6 +16,7 @@ import (
 )
 
 func TestBuiltinSuiteIsSelectedUnlessThePathExists(t *testing.T) {
+	t.Parallel()
 	r, flags := scenarioCommand(t, nil, "--scenario", "builtin")
 	load := func(value string) (scenarioSet, error) {
 		r.scenario = value
@@ -36,9 +37,10 @@ func TestBuiltinSuiteIsSelectedUnlessThePathExists(t *testing.T) {
 		t.Errorf("got %v for an explicit path, want a missing file", err)
 	}
 
-	if err := errors.Join(os.Mkdir("builtin", 0o700), os.WriteFile("builtin/own.yaml", []byte("steps: [compact]"), 0o600)); err != nil {
+	if err := os.Mkdir(r.proc.path("builtin"), 0o700); err != nil {
 		t.Fatal(err)
 	}
+	writeFiles(t, r.proc.dir, map[string]string{"builtin/own.yaml": "steps: [compact]"})
 	if set, err := load("builtin"); err != nil || len(set.files) != 1 || set.known != nil || set.assertions != "" {
 		t.Errorf("got %+v, %v; want only the user's file", set, err)
 	}
@@ -48,10 +50,24 @@ func TestBuiltinSuiteIsSelectedUnlessThePathExists(t *testing.T) {
 }
 
 func TestBuiltinSuiteIsValidAndSkipsOnlyWhatCannotRun(t *testing.T) {
+	t.Parallel()
 	lacking := harness.ErrUnsupported
 	unprivileged := harness.Abilities{Isolate: lacking, Cut: lacking, LoseMachine: lacking, FaultyDisks: lacking, SlowNetwork: lacking}
 	needRoot := []string{"builtin/deposed-leader.yaml", "builtin/disk-failures.yaml"}
 	addsWhileDown := []string{"builtin/add-while-down.yaml"}
+	r, flags := scenarioCommand(t, nil, "--scenario", "builtin")
+	set, err := r.loadScenarios(flags)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var specs []spec.Spec
+	for _, file := range set.files {
+		s, _, err := r.parseScenario(file, flags)
+		if err != nil {
+			t.Fatal(err)
+		}
+		specs = append(specs, s)
+	}
 	for version, want := range map[string][]string{
 		"3.4.45": slices.Concat(addsWhileDown, needRoot, []string{"builtin/raft-snapshot.yaml"}),
 		"3.5.21": slices.Concat(addsWhileDown, needRoot, []string{"builtin/raft-snapshot.yaml"}),
@@ -60,19 +76,10 @@ func TestBuiltinSuiteIsValidAndSkipsOnlyWhatCannotRun(t *testing.T) {
 		"3.6.11": needRoot,
 		"3.7.5":  needRoot,
 	} {
-		r, flags := scenarioCommand(t, nil, "--scenario", "builtin")
-		set, err := r.loadScenarios(flags)
-		if err != nil {
-			t.Fatal(err)
-		}
 		var skipped []string
-		for _, file := range set.files {
-			s, _, err := r.parseScenario(file, flags)
-			if err != nil {
-				t.Fatal(err)
-			}
+		for _, s := range specs {
 			if set.skip(s, explore.Machine{Abilities: unprivileged, EtcdVersions: []string{version}}) != "" {
-				skipped = append(skipped, file.name)
+				skipped = append(skipped, s.ScenarioFile)
 			}
 		}
 		if !slices.Equal(skipped, want) {
@@ -82,6 +89,7 @@ func TestBuiltinSuiteIsValidAndSkipsOnlyWhatCannotRun(t *testing.T) {
 }
 
 func TestBuiltinFileKeepsItsEtcdFlags(t *testing.T) {
+	t.Parallel()
 	r, flags := scenarioCommand(t, nil, "--scenario", "builtin/wal.yaml", "--etcd-flag", "pre-vote=false", "--etcd-flag", "max-wals=9")
 	set, err := r.loadScenarios(flags)
 	if err != nil {
@@ -94,6 +102,7 @@ func TestBuiltinFileKeepsItsEtcdFlags(t *testing.T) {
 }
 
 func TestBuiltinFilesHaveProfilesThatTheirReproductionsKeep(t *testing.T) {
+	t.Parallel()
 	r, flags := scenarioCommand(t, nil, "--scenario", "builtin")
 	set, err := r.loadScenarios(flags)
 	if err != nil {
@@ -122,6 +131,7 @@ func TestBuiltinFilesHaveProfilesThatTheirReproductionsKeep(t *testing.T) {
 }
 
 func TestFilesWithMistakesAreSkippedWhereTheyCannotRun(t *testing.T) {
+	t.Parallel()
 	specOf := func(files fs.FS, name, restoreCommand string) spec.Spec {
 		text, err := fs.ReadFile(files, name)
 		if err != nil {

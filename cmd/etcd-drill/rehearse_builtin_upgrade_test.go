@@ -11,6 +11,7 @@ import (
 )
 
 func TestUpgradeSuiteFitsEveryPath(t *testing.T) {
+	t.Parallel()
 	for path, wantSkipped := range map[string][]string{
 		"3.5.21,3.6":               nil,
 		"3.6.4,3.6":                nil,
@@ -48,6 +49,7 @@ func TestUpgradeSuiteFitsEveryPath(t *testing.T) {
 }
 
 func TestUpgradeSuiteRejectsMistakes(t *testing.T) {
+	t.Parallel()
 	for value, want := range map[string]string{
 		"builtin/upgrade":               "--etcd 3.5,3.6",
 		"builtin/upgrade/in-place.yaml": "--etcd 3.5,3.6",
@@ -62,6 +64,7 @@ func TestUpgradeSuiteRejectsMistakes(t *testing.T) {
 }
 
 func TestUpgradeSuiteGrowsToItsOwnSize(t *testing.T) {
+	t.Parallel()
 	for members, isAccepted := range map[string]bool{"1": true, "3": true, "5": false} {
 		r, flags := scenarioCommand(t, nil, "--scenario", "builtin/upgrade", "--members", members)
 		r.spec.RestoreEtcd = release.Default

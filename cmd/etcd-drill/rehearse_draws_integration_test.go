@@ -71,6 +71,7 @@ func TestEveryStepIsDrawn(t *testing.T) {
 }
 
 func TestReplayCommandDescribesTheDrawnRehearsal(t *testing.T) {
+	t.Parallel()
 	for _, fixed := range []string{
 		"", "--members 5 --auth=false --etcd-flag snapshot-count=7 --tls", "--recovery replace", "--fault damage-values --recovery db",
 		"--rto 1m --etcd 3.6,3.7", "--load idle --history restart --survivors kill",
@@ -182,6 +183,7 @@ func TestAShortHuntUsesMostFaultsAndRequests(t *testing.T) {
 }
 
 func TestEveryValueIsDrawn(t *testing.T) {
+	t.Parallel()
 	explorer, drawn := drawRehearsals(t, capableMachine, 150, "--seed 5 --max-lost 5")
 	for _, setting := range explorer.Coverage(drawn).Settings {
 		for _, count := range setting.Values {

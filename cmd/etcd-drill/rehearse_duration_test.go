@@ -20,6 +20,7 @@ var capableMachine = explore.Machine{Abilities: harness.Abilities{Local: true}, 
 func parseRehearse(t *testing.T, args ...string) (*rehearseCommand, *pflag.FlagSet) {
 	t.Helper()
 	r := &rehearseCommand{}
+	r.proc = new(process)
 	r.spec = spec.DefaultSpec()
 	flags := pflag.NewFlagSet("rehearse", pflag.ContinueOnError)
 	r.addFlags(flags)
@@ -49,6 +50,7 @@ func drawRehearsals(t *testing.T, machine explore.Machine, n int, args string) (
 }
 
 func TestDurationAcceptsEveryOperation(t *testing.T) {
+	t.Parallel()
 	for _, operation := range spec.Operations() {
 		r, flags := parseRehearse(t, "--duration", "1m", "--interrupt", operation)
 		if err := r.validateDuration(flags); err != nil {
@@ -58,6 +60,7 @@ func TestDurationAcceptsEveryOperation(t *testing.T) {
 }
 
 func TestExplicitFlagsStayFixed(t *testing.T) {
+	t.Parallel()
 	_, drawn := drawRehearsals(t, capableMachine, 30, "--seed 2 --members 3 --fault kill --auth=false --etcd-flag snapshot-count=7")
 	for _, r := range drawn {
 		if s := r.Spec; s.Members != 3 || s.Fault != "kill" || s.Auth || s.EtcdFlag("snapshot-count") != "7" {
@@ -67,6 +70,7 @@ func TestExplicitFlagsStayFixed(t *testing.T) {
 }
 
 func TestFlagsThatDescribeADisasterRuleOutSequences(t *testing.T) {
+	t.Parallel()
 	for _, fixed := range []string{"--fault kill", "--history=", "--load idle", "--max-lost 5", "--etcd 3.6,3.7", "--verify true"} {
 		if _, drawn := drawRehearsals(t, capableMachine, 1, "--seed 1 "+fixed); drawn[0].Steps != nil {
 			t.Errorf("%s: got a sequence", fixed)
@@ -75,6 +79,7 @@ func TestFlagsThatDescribeADisasterRuleOutSequences(t *testing.T) {
 }
 
 func TestNewCombinationsArePreferred(t *testing.T) {
+	t.Parallel()
 	// Only --load and --auth can vary. Independent draws would repeat one of their six combinations in 98% of the sequences.
 	fixed := "--members 3 --fault wipe --lose quorum --during= --recovery snapshot --survivors stop --history= --workers 8 --keys 300 " +
 		"--value-size 64 --tls=false --separate-wal=false --restore-members 0 --bump-revision 9 --etcd-flag snapshot-count=9 " +
@@ -87,15 +92,14 @@ func TestNewCombinationsArePreferred(t *testing.T) {
 }
 
 func TestDurationUsageErrors(t *testing.T) {
+	t.Parallel()
 	for _, args := range []string{
 		"--shard 1/2", "--duration 0s", "--duration 1m --shard 3/2", "--duration 1m --shard 1", "--duration 1m --count 2",
 		"--duration 1m --recovery all", "--duration 1m --dry-run", "--duration 1m --members 1 --recovery replace", "--duration 1m --fault typo",
 		"--history typo", "--history replace --members 1", "--history learner --recovery restart", "--survivors typo",
 		"--survivors kill --recovery restart", "--etcd-flag data-dir=/tmp", "--etcd-flag snapshot-count", "--interrupt restore --load idle",
 	} {
-		root := newRoot()
-		root.SetArgs(append([]string{"rehearse"}, strings.Fields(args)...))
-		if err := root.Execute(); !errors.As(err, new(usageError)) && !errors.Is(err, drill.ErrUsage) {
+		if err := execute(newProcess(t), "rehearse "+args); !errors.As(err, new(usageError)) && !errors.Is(err, drill.ErrUsage) {
 			t.Errorf("%s: got %v, want a usage error", args, err)
 		}
 	}

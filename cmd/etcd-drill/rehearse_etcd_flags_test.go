@@ -4,6 +4,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	. "github.com/onsi/gomega"
@@ -26,7 +27,7 @@ func TestEtcdFlagsAreCheckedBeforeAnythingStarts(t *testing.T) {
 		"--etcd-flag max-txn-ops=few --etcd 3.5":                `invalid value "few"`,
 		"--etcd-flag unsafe-no-fsync=yes --scenario ratio.yaml": `invalid boolean value "yes"`,
 	} {
-		NewWithT(t).Expect(requireExit(t, rehearseIn(t, files, "--dry-run "+args), exitUsage)).To(MatchRegexp(want), args)
+		NewWithT(t).Expect(usageErrorOf(t, files, strings.Fields("rehearse --dry-run "+args)...)).To(MatchRegexp(want), args)
 	}
 	for _, args := range []string{
 		"--etcd-flag election-timeout=0x200 --etcd-flag max-wals=1",
@@ -34,7 +35,7 @@ func TestEtcdFlagsAreCheckedBeforeAnythingStarts(t *testing.T) {
 		"--etcd 3.5 --etcd-flag experimental-compaction-batch-limit=5 --etcd-flag v2-deprecation=not-yet",
 		"--etcd . --etcd-flag my-own=2s --etcd-flag feature-gates=MyOwn=true --etcd-flag election-timeout=200",
 	} {
-		requireExit(t, rehearseIn(t, nil, "--dry-run "+args), exitPassed)
+		runInProcess(t, nil, exitPassed, strings.Fields("rehearse --dry-run "+args)...)
 	}
 }
 

@@ -64,15 +64,15 @@ func (r *replayer) IsSetting(name string) bool {
 }
 
 // IsValid implements hunt.Replayer. A command that selects no disaster runs both default rehearsals, which would take twice as long.
-func (*replayer) IsValid(c hunt.Case) bool {
-	specs, err := specsOf(c)
+func (r *replayer) IsValid(c hunt.Case) bool {
+	specs, err := specsOf(r.flags.proc, c)
 	return err == nil && len(specs) == 1
 }
 
 // IsSame implements hunt.Replayer.
-func (*replayer) IsSame(a, b hunt.Case) bool {
-	first, firstErr := specsOf(a)
-	second, secondErr := specsOf(b)
+func (r *replayer) IsSame(a, b hunt.Case) bool {
+	first, firstErr := specsOf(r.flags.proc, a)
+	second, secondErr := specsOf(r.flags.proc, b)
 	isSame := func(a, b spec.Spec) bool {
 		a.Scenario = b.Scenario // the files differ in their settings, which the other fields have too
 		return a == b
@@ -81,8 +81,8 @@ func (*replayer) IsSame(a, b hunt.Case) bool {
 }
 
 // specsOf returns the rehearsals that a user would get by typing the command.
-func specsOf(c hunt.Case) ([]spec.Spec, error) {
-	r, flags, err := parseCase(c)
+func specsOf(proc *process, c hunt.Case) ([]spec.Spec, error) {
+	r, flags, err := parseCase(proc, c)
 	if err != nil {
 		return nil, err
 	}
@@ -102,8 +102,9 @@ func specsOf(c hunt.Case) ([]spec.Spec, error) {
 }
 
 // parseCase parses and validates the flags of a case.
-func parseCase(c hunt.Case) (*rehearseCommand, *pflag.FlagSet, error) {
+func parseCase(proc *process, c hunt.Case) (*rehearseCommand, *pflag.FlagSet, error) {
 	r := &rehearseCommand{}
+	r.proc = proc
 	r.spec = spec.DefaultSpec()
 	flags := pflag.NewFlagSet("", pflag.ContinueOnError)
 	r.addFlags(flags)
@@ -115,11 +116,11 @@ func parseCase(c hunt.Case) (*rehearseCommand, *pflag.FlagSet, error) {
 
 // Replay implements hunt.Replayer.
 func (r *replayer) Replay(ctx context.Context, c hunt.Case) (failures []hunt.Failure, err error) {
-	specs, err := specsOf(c)
+	specs, err := specsOf(r.flags.proc, c)
 	if err != nil {
 		return nil, err
 	}
-	command, _, err := parseCase(c)
+	command, _, err := parseCase(r.flags.proc, c)
 	if err != nil {
 		return nil, err
 	}

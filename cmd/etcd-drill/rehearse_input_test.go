@@ -2,7 +2,6 @@ package main
 
 import (
 	"encoding/json"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
@@ -16,11 +15,7 @@ import (
 func rehearseIn(t *testing.T, files map[string]string, args string) *exec.Cmd {
 	t.Helper()
 	cmd := userCommand(t, strings.Fields("rehearse "+args)...)
-	for name, text := range files {
-		if err := os.WriteFile(filepath.Join(cmd.Dir, name), []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
+	writeFiles(t, cmd.Dir, files)
 	return cmd
 }
 

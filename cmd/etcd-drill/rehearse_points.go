@@ -53,7 +53,7 @@ func (r *rehearseCommand) pointsConfig(flags *pflag.FlagSet, machine explore.Mac
 		Machine: machine,
 		IsFixed: func(d explore.Dimension) bool { return flags.Changed(d.Name) },
 		Parse: func(args []string) (spec.Spec, error) {
-			specs, err := specsOf(hunt.Case{Command: hunt.Command{Flags: hunt.NewFlags(slices.Concat(fixed, args))}})
+			specs, err := specsOf(r.proc, hunt.Case{Command: hunt.Command{Flags: hunt.NewFlags(slices.Concat(fixed, args))}})
 			if err != nil {
 				return spec.Spec{}, err
 			}

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 
 	"github.com/etcd-drill/etcd-drill/faults"
 	"github.com/etcd-drill/etcd-drill/harness"
@@ -41,14 +40,16 @@ func (r *rehearseCommand) previewRuntime(ctx context.Context, specs []spec.Spec)
 	selection, err := doctor.Select(ctx, cfg)
 	switch {
 	case err != nil:
-		fmt.Fprintln(wrapped(os.Stderr), "Warning: without --dry-run, the rehearsal would not start:", err)
+		fmt.Fprintln(r.proc.textErr(), "Warning: without --dry-run, the rehearsal would not start:", err)
 	case selection.Why != "":
-		printRuntimeChoice(selection.Why)
+		printRuntimeChoice(r.proc, selection.Why)
 	}
 }
 
 // printRuntimeChoice explains why the faults have selected a different runtime than usual.
-func printRuntimeChoice(why string) { fmt.Fprintln(wrapped(os.Stderr), "using runtime "+why) }
+func printRuntimeChoice(proc *process, why string) {
+	fmt.Fprintln(proc.textErr(), "using runtime "+why)
+}
 
 // openForCaller opens the session of --app -. For the embedded etcd, --runtime auto prefers local processes, which start and restore
 // faster than containers.

@@ -2,7 +2,6 @@ package main
 
 import (
 	"errors"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -16,7 +15,7 @@ import (
 
 // readScenario returns the spec and the targets of the file at a path.
 func (r *rehearseCommand) readScenario(path string, flags *pflag.FlagSet) (spec.Spec, drill.Goals, error) {
-	file, err := readScenarioText(path)
+	file, err := readScenarioText(r.proc, path)
 	if err != nil {
 		return spec.Spec{}, drill.Goals{}, err
 	}
@@ -26,13 +25,9 @@ func (r *rehearseCommand) readScenario(path string, flags *pflag.FlagSet) (spec.
 // scenarioCommand returns the rehearse command with the given flags, and writes the files to a new working directory.
 func scenarioCommand(t *testing.T, files map[string]string, args ...string) (*rehearseCommand, *pflag.FlagSet) {
 	t.Helper()
-	t.Chdir(t.TempDir())
-	for name, text := range files {
-		if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
 	r := &rehearseCommand{}
+	r.proc = newProcess(t)
+	writeFiles(t, r.proc.dir, files)
 	r.spec = spec.DefaultSpec()
 	flags := pflag.NewFlagSet("rehearse", pflag.ContinueOnError)
 	r.addFlags(flags)
@@ -43,6 +38,7 @@ func scenarioCommand(t *testing.T, files map[string]string, args ...string) (*re
 }
 
 func TestFlagsOverrideAScenarioAndItsSettingsStayInIt(t *testing.T) {
+	t.Parallel()
 	r, flags := scenarioCommand(t, map[string]string{
 		"a.yaml": "members: 5\nworkers: 2\nvalue-size: 1Ki\nrto: 1m\nmax-lost: 0\netcd-flag: [snapshot-count=100]\nsteps: [compact]",
 		"b.yaml": "steps: [compact]",
@@ -61,6 +57,7 @@ func TestFlagsOverrideAScenarioAndItsSettingsStayInIt(t *testing.T) {
 }
 
 func TestScenarioMistakesAreUsageErrors(t *testing.T) {
+	t.Parallel()
 	for want, c := range map[string]struct{ text, args string }{
 		"a.yaml:2: unknown step":       {text: "steps:\n- kil: m1"},
 		"a.yaml:3: \"writes: 1\" is":   {text: "steps:\n- kill: all\n- writes: 1"},
@@ -83,11 +80,12 @@ func TestScenarioMistakesAreUsageErrors(t *testing.T) {
 }
 
 func TestExampleScenariosAreValid(t *testing.T) {
+	t.Parallel()
 	dir, err := filepath.Abs("../../docs/examples/scenarios")
 	if err != nil {
 		t.Fatal(err)
 	}
-	files, err := scenarioFiles(dir)
+	files, err := scenarioFiles(new(process), dir)
 	if err != nil {
 		t.Fatal(err)
 	}

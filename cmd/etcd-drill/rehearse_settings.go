@@ -1,7 +1,6 @@
 package main
 
 import (
-	"os"
 	"strings"
 
 	"github.com/spf13/pflag"
@@ -13,7 +12,7 @@ import (
 
 // addSettings adds the flags that set the cluster's history and configuration, and reads ETCD_VERIFY.
 func (r *rehearseCommand) addSettings(flags *pflag.FlagSet) {
-	r.assertions = os.Getenv(assertions.Variable)
+	r.assertions = r.proc.getenv(assertions.Variable)
 	flags.StringVar(&r.spec.History, "history", "",
 		"comma-separated list of changes to apply to the cluster before the disaster: "+strings.Join(spec.Episodes(), ", "))
 	flags.StringVar((*string)(&r.spec.Survivors), "survivors", "",

@@ -17,11 +17,11 @@ const flagsOfTests = flagsOfTargets + " " + flagsOfOwnCode + " canary canary-max
 	"fault lose recovery during history interrupt interrupt-at etcd profile against restored known sizes"
 
 // overriddenFlags returns a warning for each flag whose last value replaces a different one, or an error for one of flagsOfTests.
-func overriddenFlags(line commandLine) (warnings []string, _ error) {
+func overriddenFlags(proc *process, line commandLine) (warnings []string, _ error) {
 	for _, name := range slices.Sorted(maps.Keys(line.values)) {
 		values := line.values[name]
 		last := values[len(values)-1]
-		if !slices.ContainsFunc(values[:len(values)-1], func(earlier string) bool { return line.overrides(name, earlier, last) }) {
+		if !slices.ContainsFunc(values[:len(values)-1], func(earlier string) bool { return line.overrides(proc, name, earlier, last) }) {
 			continue
 		}
 		if slices.Contains(flagNames(flagsOfTests), name) {
@@ -46,16 +46,16 @@ func overriddenFlags(line commandLine) (warnings []string, _ error) {
 
 // overrides reports whether a flag's later value cancels the effect of an earlier one. It does not if the flag collects its values, or if
 // both mean the same, as 60s and 1m do.
-func (c commandLine) overrides(name, earlier, later string) bool {
-	first, isValid := c.parsed(name, earlier)
-	second, _ := c.parsed(name, later)
-	both, areValid := c.parsed(name, earlier, later)
+func (c commandLine) overrides(proc *process, name, earlier, later string) bool {
+	first, isValid := c.parsed(proc, name, earlier)
+	second, _ := c.parsed(proc, name, later)
+	both, areValid := c.parsed(proc, name, earlier, later)
 	return isValid && areValid && first != second && both == second
 }
 
 // parsed returns the value that a flag has after the given values have been set. It works on a copy of the command.
-func (c commandLine) parsed(name string, values ...string) (result string, isValid bool) {
-	cmd, _, err := newRoot().Find(strings.Fields(c.cmd.CommandPath())[1:])
+func (c commandLine) parsed(proc *process, name string, values ...string) (result string, isValid bool) {
+	cmd, _, err := newRoot(proc).Find(strings.Fields(c.cmd.CommandPath())[1:])
 	if err != nil {
 		return "", false
 	}

@@ -10,6 +10,7 @@ import (
 
 // TestLatestRunIsChosenByStartTime uses copied run directories, whose modification times are meaningless.
 func TestLatestRunIsChosenByStartTime(t *testing.T) {
+	t.Parallel()
 	const early, late = `{"at":"2026-12-20T00:00:00Z","event":"opened"}`, `{"at":"2026-12-21T00:00:00Z","event":"opened"}`
 	for name, c := range map[string]struct {
 		last map[string]string // files of the latest run
@@ -21,13 +22,13 @@ func TestLatestRunIsChosenByStartTime(t *testing.T) {
 		},
 		"unfinished": {map[string]string{"events.jsonl": late}, "last, has no result"},
 	} {
-		t.Chdir(t.TempDir())
+		proc := newProcess(t)
 		files := map[string]string{"first/events.jsonl": early, "first/report.json": ""}
 		for file, text := range c.last {
 			files["last/"+file] = text
 		}
 		for file, text := range files {
-			path := filepath.Join(drillsDir, file)
+			path := filepath.Join(proc.runsDir(), file)
 			at := time.Now()
 			if strings.HasPrefix(file, "last") {
 				at = at.Add(-time.Hour)
@@ -43,7 +44,7 @@ func TestLatestRunIsChosenByStartTime(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if err := execute("report"); err == nil || !strings.Contains(err.Error(), c.want) {
+		if err := execute(proc, "report"); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: got %v, want %q", name, err, c.want)
 		}
 	}

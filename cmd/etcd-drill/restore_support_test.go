@@ -9,6 +9,7 @@ import (
 )
 
 func TestRestoreMergesCertificateFlagsWithTheMembers(t *testing.T) {
+	t.Parallel()
 	newFiles := func() node.Certificates {
 		env := certificateEnv(t)
 		return node.Certificates{CA: env["ETCDCTL_CACERT"], Cert: env["ETCDCTL_CERT"], Key: env["ETCDCTL_KEY"]}

@@ -18,7 +18,9 @@ import (
 )
 
 func TestSkippedScenariosDoNotPass(t *testing.T) {
-	r, flags := scenarioCommand(t, map[string]string{"a.yaml": "steps: [compact]"}, "--runtime", "process", "--out", "out", "--count", "2")
+	t.Parallel()
+	out := t.TempDir()
+	r, flags := scenarioCommand(t, map[string]string{"a.yaml": "steps: [compact]"}, "--runtime", "process", "--out", out, "--count", "2")
 	s, _, err := r.readScenario("a.yaml", flags)
 	if err != nil {
 		t.Fatal(err)
@@ -28,15 +30,17 @@ func TestSkippedScenariosDoNotPass(t *testing.T) {
 	if err := batch.run(t.Context()); !errors.Is(err, resultError{result: report.NoVerdict}) {
 		t.Errorf("got %v, want no verdict", err)
 	}
-	junit, err := os.ReadFile("out/skipped/junit.xml")
+	junit, err := os.ReadFile(filepath.Join(out, "skipped/junit.xml"))
 	if err != nil || strings.Count(string(junit), `<skipped message="not with etcd 3.`) != 1 {
 		t.Errorf("got %s, %v, want one skipped test case", junit, err)
 	}
 }
 
 func TestScenariosRunAtOnceAndAreAllCleanedUp(t *testing.T) {
+	t.Parallel()
 	files := map[string]string{"a.yaml": "members: 1\nkeys: 10\nworkers: 1\nsteps: [wait: 2m]"}
-	r, flags := scenarioCommand(t, files, "--runtime", "process", "--out", "out", "--quiet")
+	out := t.TempDir()
+	r, flags := scenarioCommand(t, files, "--runtime", "process", "--out", out, "--quiet")
 	s, _, err := r.readScenario("a.yaml", flags)
 	batch := &drillBatch{flags: &r.drillFlags, specs: []spec.Spec{s, s, s}}
 	if err := errors.Join(err, batch.prepare(t.Context())); err != nil {
@@ -54,7 +58,7 @@ func TestScenariosRunAtOnceAndAreAllCleanedUp(t *testing.T) {
 		return true
 	}
 	reports, err := batch.runAll(ctx, o.InOrder(ctx, batch.console))
-	if len(reports) != 2 || reports[1].Folder != filepath.Join("out", "2") {
+	if len(reports) != 2 || reports[1].Folder != filepath.Join(out, "2") {
 		t.Fatalf("got %d reports and %v, want those of the two scenarios that were interrupted", len(reports), err)
 	}
 	if left := batch.findLeftovers(ctx, reports); len(left.Names) > 0 || left.Unchecked != "" {

@@ -3,6 +3,7 @@ package main
 import "testing"
 
 func TestSizeFlags(t *testing.T) {
+	t.Parallel()
 	for text, want := range map[string]byteSize{
 		"10Gi": 10 << 30, "10GiB": 10 << 30, "10G": 10 << 30, "1.5Mi": 3 << 19, "4Ki": 4096, "4096": 4096,
 		"10i": 0, "Gi": 0, "-1Gi": 0, "0Gi": 0, "10Xi": 0,

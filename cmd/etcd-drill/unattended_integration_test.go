@@ -23,6 +23,7 @@ func (d jobDir) history(dir string) []render.RunSummary {
 }
 
 func TestEveryFailureReplacesTheMetrics(t *testing.T) {
+	t.Parallel()
 	for line, code := range map[string]int{
 		"check missing.db --metrics m.prom":                               exitUsage,
 		"check missing/ --metrics=m.prom":                                 exitUsage,
@@ -66,6 +67,7 @@ func TestEveryFailureReplacesTheMetrics(t *testing.T) {
 }
 
 func TestSignalsReplaceTheMetrics(t *testing.T) {
+	t.Parallel()
 	for signal, code := range map[syscall.Signal]int{syscall.SIGTERM: exitInterrupted, syscall.SIGQUIT: exitNoVerdict} {
 		d := newJobDir(t)
 		d.write("m.prom", lastNight)
@@ -84,6 +86,7 @@ func TestSignalsReplaceTheMetrics(t *testing.T) {
 }
 
 func TestMetricsNeverOverwriteOtherFiles(t *testing.T) {
+	t.Parallel()
 	d := newJobDir(t)
 	files := map[string]string{
 		"bad.db":   corruptBackup(d),
@@ -125,6 +128,7 @@ func TestMetricsNeverOverwriteOtherFiles(t *testing.T) {
 }
 
 func TestEachJobHasItsOwnSeries(t *testing.T) {
+	t.Parallel()
 	d := newJobDir(t)
 	d.write("bad.db", corruptBackup(d))
 	for _, c := range []struct{ line, file, name string }{
@@ -145,6 +149,7 @@ func TestEachJobHasItsOwnSeries(t *testing.T) {
 }
 
 func TestMissingPathsGetAHistoryRow(t *testing.T) {
+	t.Parallel()
 	d := newJobDir(t)
 	d.write("bad.db", corruptBackup(d))
 	rows := 0

@@ -101,6 +101,7 @@ func corruptBackup(d jobDir) string {
 }
 
 func TestHelpAndDryRunsDoNotChangeMetrics(t *testing.T) {
+	t.Parallel()
 	for line, code := range map[string]int{
 		"check missing.db --metrics m.prom --help":         exitPassed,
 		"check -h --metrics m.prom":                        exitPassed,
@@ -121,6 +122,7 @@ func TestHelpAndDryRunsDoNotChangeMetrics(t *testing.T) {
 }
 
 func TestMetricsFollowSymbolicLinks(t *testing.T) {
+	t.Parallel()
 	d := newJobDir(t)
 	d.check(errors.Join(os.Mkdir(d.join("collector"), 0o700), os.Symlink("collector/m.prom", d.join("m.prom"))))
 	for range 2 { // the target does not exist the first time
@@ -130,6 +132,7 @@ func TestMetricsFollowSymbolicLinks(t *testing.T) {
 }
 
 func TestUnwritableMetricsAreReportedWithTheResult(t *testing.T) {
+	t.Parallel()
 	d := newJobDir(t)
 	d.write("bad.db", corruptBackup(d))
 	for line, code := range map[string]int{
@@ -144,6 +147,7 @@ func TestUnwritableMetricsAreReportedWithTheResult(t *testing.T) {
 }
 
 func TestHistoryRowsOmitCredentials(t *testing.T) {
+	t.Parallel()
 	d := newJobDir(t)
 	d.run("check s3://user:hunter2@bucket/etcd.db?signature=hunter2 --metrics m.prom", exitUsage)
 	d.run("check --password hunter2 --metrics m.prom", exitUsage)
@@ -160,6 +164,7 @@ func TestHistoryRowsOmitCredentials(t *testing.T) {
 }
 
 func TestMissingBackupSetsTheGitHubOutputs(t *testing.T) {
+	t.Parallel()
 	d := newJobDir(t)
 	cmd := d.command("check missing.db --out run")
 	cmd.Env = append(cmd.Env, envOutput+"=outputs")
@@ -168,6 +173,7 @@ func TestMissingBackupSetsTheGitHubOutputs(t *testing.T) {
 }
 
 func TestInspectCleansUpIfItsOutputIsClosed(t *testing.T) {
+	t.Parallel()
 	d := newJobDir(t)
 	temp := newJobDir(t)
 	d.write("a.db", validBackup(d))

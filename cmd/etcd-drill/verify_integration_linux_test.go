@@ -12,6 +12,7 @@ import (
 )
 
 func TestVerifyScriptDoesNotOutliveKilledRun(t *testing.T) {
+	t.Parallel()
 	l := newLifeline(t)
 	tmp := t.TempDir()
 	check := userCommand(t, "check", realSnapshot(t), "--members", "1", "--verify", l.script(t, "echo started >&3; exec sleep 90"))
@@ -34,6 +35,7 @@ func TestVerifyScriptDoesNotOutliveKilledRun(t *testing.T) {
 }
 
 func TestRunDirectoryIsPrivateWithAnyUmask(t *testing.T) {
+	t.Parallel()
 	cmd := userCommand(t, "check", realSnapshot(t), "--members", "1", "--keep", "all", "--out", "run")
 	cmd.Path = "/bin/sh"
 	cmd.Args = append([]string{"sh", "-c", `umask 0 && mkdir run && exec "$@"`, "sh"}, cmd.Args...)

@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"fmt"
-	"os"
 	"runtime"
 
 	"github.com/spf13/cobra"
@@ -25,7 +24,7 @@ type versionInfo struct {
 	Etcd    string `json:"etcd"` // the default etcd release
 }
 
-func newVersion() *cobra.Command {
+func newVersion(proc *process) *cobra.Command {
 	var out output
 	cmd := &cobra.Command{
 		Use:   "version",
@@ -34,9 +33,9 @@ func newVersion() *cobra.Command {
 		RunE: func(*cobra.Command, []string) error {
 			info := versionInfo{Version: toolVersion(), Go: runtime.Version(), Etcd: release.Default}
 			if out.json() {
-				return report.WriteJSON(os.Stdout, info)
+				return report.WriteJSON(proc.stdout, info)
 			}
-			_, err := fmt.Printf("etcd-drill %s, built with %s\netcd %s (use --etcd to select a different build)\n",
+			_, err := fmt.Fprintf(proc.stdout, "etcd-drill %s, built with %s\netcd %s (use --etcd to select a different build)\n",
 				info.Version, info.Go, info.Etcd)
 			return err
 		},
