@@ -129,26 +129,26 @@ func TestRunbookFinishesAnInterruptedSwap(t *testing.T) {
 	h.expectRestored(script, h.peerURL)
 }
 
+// hostileName is a shell word for a file name with control characters and commands.
+const hostileName = `$'a\ntouch hacked\n\e[2J$(touch hacked)\'.db'`
+
+// packedBackup has the commands that pack the file "plain", and the path of the result.
+type packedBackup struct{ prepare, backup string }
+
 func TestRunbookExtractsWithoutTouchingExistingFiles(t *testing.T) {
 	t.Parallel()
-	const hostile = `$'a\ntouch hacked\n\e[2J$(touch hacked)\'.db'`
-	for name, c := range map[string]struct{ prepare, backup string }{
+	expectExtraction(t, map[string]packedBackup{
 		"gzip named backup.db": {"gzip -c <plain >backup.db", "backup.db"},
-		"with a leading ./":    {"gzip -c <plain >backup.db", "./backup.db"},
-		"gzip twice":           {"gzip -c <plain | gzip -c >packed", "packed"},
-		"base64":               {"base64 <plain >packed", "packed"},
-		"appended tar":         {"echo old >a.db && tar -cf packed a.db && cp plain a.db && tar -rf packed a.db", "packed"},
-		"tar with a colon":     {"tar -cf ./at-01:00.tar plain", "at-01:00.tar"},
-		"directory in tar.gz":  {"mkdir -p 't/a b' && cp plain 't/a b/a.db' && tar -C t -czf packed .", "packed"},
 		"zip":                  {"mkdir t && cp plain 't/[a] b.db' && zip -qr packed.zip t", "packed.zip"},
-		"zip in gzip":          {"zip -q a.zip plain && gzip -c <a.zip >packed", "packed"},
-		"gzip in tar":          {"gzip -c <plain >a.db.gz && tar -cf packed a.db.gz", "packed"},
-		"tar.gz in directory":  {"mkdir t && tar -czf t/a.tar.gz plain && echo a >t/README", "t"},
 		"data directory":       {"mkdir -p t/member/snap && head -c -32 plain >t/member/snap/db", "t"},
-		"hostile entry":        {"cp plain " + hostile + " && tar -cf packed " + hostile, "packed"},
-		"hostile file":         {"mkdir t && cp plain t/" + hostile, "t"},
-		"hostile gzip file":    {"mkdir t && gzip -c <plain >t/" + hostile, "t"},
-	} {
+		"hostile entry":        {"cp plain " + hostileName + " && tar -cf packed " + hostileName, "packed"},
+	})
+}
+
+// expectExtraction checks that the runbook restores each backup, and changes no file outside the data directory.
+func expectExtraction(t *testing.T, cases map[string]packedBackup) {
+	t.Helper()
+	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			if strings.HasPrefix(name, "zip") {

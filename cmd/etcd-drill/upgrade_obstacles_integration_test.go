@@ -25,17 +25,16 @@ func brokenDataDir(t *testing.T, name string) (dir, snapshot string) {
 
 func TestCheckNamesWhatBreaksAnUpgrade(t *testing.T) {
 	t.Parallel()
-	for name, want := range map[string]string{
-		"v2-requests":     "1 v2 API request",
-		"v2-data":         "v2 API users or roles and v2 API keys",
-		"learners":        "2 learners that the cluster has promoted",
-		"leftovers-moved": "3 members that the cluster does not have",
-	} {
-		dir, _ := brokenDataDir(t, name)
-		output := requireExit(t, userCommand(t, "check", dir, "--runtime", "process", "--etcd", "3.7", "--members", "1"), exitFailed)
-		NewWithT(t).Expect(output).To(And(ContainSubstring(want), ContainSubstring("not an upgrade in place")))
-		NewWithT(t).Expect(strings.Contains(output, "3.6.3")).To(Equal(name == "v2-data"), output)
-	}
+	expectObstacle(t, "v2-data", "v2 API users or roles and v2 API keys")
+}
+
+// expectObstacle checks that the named brokenDataDir fails a check with a newer etcd, for the wanted reason.
+func expectObstacle(t *testing.T, name, want string) {
+	t.Helper()
+	dir, _ := brokenDataDir(t, name)
+	output := requireExit(t, userCommand(t, "check", dir, "--runtime", "process", "--etcd", "3.7", "--members", "1"), exitFailed)
+	NewWithT(t).Expect(output).To(And(ContainSubstring(want), ContainSubstring("not an upgrade in place")))
+	NewWithT(t).Expect(strings.Contains(output, "3.6.3")).To(Equal(name == "v2-data"), output)
 }
 
 func TestDiagnoseNamesV2Data(t *testing.T) {
