@@ -10,5 +10,6 @@
 //   - A check is required for each of its subjects, and has one Result for each. Nothing passes by default.
 //   - A claim summarizes one check in the report, such as "members" or "identity".
 //
-// The subpackage model predicts etcd's responses. Both may import ledger, sys and harness/identity, but nothing that can reach a cluster.
+// Package evidence defines the input, and package verdict the result. checks.go has the table of all checks. The subpackage model predicts
+// etcd's responses. Neither may import anything that can reach a cluster.
 package verify
