@@ -21,6 +21,7 @@ var remedyStart = regexp.MustCompile(`[.;]\s+(?i:add|call|cancel|check|choose|co
 // TestRemediesAreMarked enforces problem.Next. A remedy in an error's text would be shown as part of the problem.
 func TestRemediesAreMarked(t *testing.T) {
 	fset := token.NewFileSet()
+	checked := 0
 	for _, p := range list(t) {
 		if path := strings.TrimPrefix(p.ImportPath, module+"/"); strings.HasPrefix(path, "bench/") || strings.HasPrefix(path, "docs/") {
 			continue // these programs print their errors themselves
@@ -33,7 +34,11 @@ func TestRemediesAreMarked(t *testing.T) {
 			for _, at := range unmarkedRemedies(file) {
 				t.Errorf("%s has a remedy in an error's text; add it with problem.Next instead", fset.Position(at))
 			}
+			checked++
 		}
+	}
+	if checked == 0 {
+		t.Error("found no source files, so nothing was checked")
 	}
 }
 

@@ -1,10 +1,13 @@
-package verify
+package compare
 
 import (
+	"bytes"
+	"fmt"
+	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 
-	"github.com/etcd-drill/etcd-drill/internal/compare"
 	"github.com/etcd-drill/etcd-drill/internal/evidence"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 )
@@ -15,7 +18,7 @@ const afterAllWrites = 1 << 40
 // keyspaceAt returns the keys at a revision as a slice.
 func keyspaceAt(t *testing.T, history []ledger.Record, revision int64) (pairs []ledger.KeyValue) {
 	t.Helper()
-	keys, err := compare.KeyspaceAt(stream(history), revision, inMemory)
+	keys, err := KeyspaceAt(streamOfValues(history), revision, inMemory)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -35,17 +38,47 @@ func upTo(history []ledger.Record, revision int64) []ledger.Record {
 
 // replayed applies the records one by one to an empty store at revision from, and returns the resulting history.
 func replayed(history []ledger.Record, from int64) []ledger.Record {
-	s := newStore()
-	s.rev = from
+	s := &store{revision: from, keys: map[ledger.Key]ledger.KeyValue{}}
 	for _, r := range history {
-		s.apply([]ledger.Change{{Key: r.Key, Delete: r.Delete, Digest: r.Digest}})
+		if _, exists := s.keys[r.Key]; !r.Delete {
+			s.do(string(r.Key) + "=" + r.Digest)
+		} else if exists {
+			s.do(string(r.Key))
+		}
 	}
 	return s.history
 }
 
+// randomHistory returns 120 revisions that put and delete up to three of twelve keys. No two puts have the same value.
+func randomHistory(seed uint64) []ledger.Record {
+	random := rand.New(rand.NewPCG(seed, 0))
+	s := &store{revision: EmptyStore, keys: map[ledger.Key]ledger.KeyValue{}}
+	for write := range 120 {
+		var changes []string
+		for _, n := range random.Perm(12)[:max(1, random.IntN(4))] {
+			change := fmt.Sprintf("k%02d", n)
+			if _, exists := s.keys[ledger.Key(change)]; !exists || random.IntN(3) > 0 {
+				change += fmt.Sprintf("=%d.%d", write, n)
+			}
+			changes = append(changes, change)
+		}
+		s.do(strings.Join(changes, " "))
+	}
+	return s.history
+}
+
+// inMemory creates a sorter's scratch file.
+func inMemory() (ledger.Spill, error) { return new(spill), nil }
+
+type spill struct{ bytes.Buffer }
+
+func (s *spill) ReadAt(p []byte, offset int64) (int, error) {
+	return bytes.NewReader(s.Bytes()).ReadAt(p, offset)
+}
+
 func findOrigin(t *testing.T, old, history []ledger.Record, keys []ledger.KeyValue) evidence.Origin {
 	t.Helper()
-	found, err := compare.FindOrigin(stream(old), compare.RestoredData{History: stream(history), Keyspace: stream(keys)}, inMemory)
+	found, err := FindOrigin(streamOfValues(old), RestoredData{History: streamOfValues(history), Keyspace: streamOfValues(keys)}, inMemory)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -54,7 +87,7 @@ func findOrigin(t *testing.T, old, history []ledger.Record, keys []ledger.KeyVal
 
 func TestFindOrigin(t *testing.T) {
 	for seed := range uint64(30) {
-		old := newWorld(seeded(seed), ordinary).history
+		old := randomHistory(seed)
 		last := old[len(old)-1].Rev
 		for revision := int64(1); revision <= last; revision += 7 {
 			keys := keyspaceAt(t, old, revision)
@@ -79,7 +112,7 @@ func TestFindOrigin(t *testing.T) {
 }
 
 func TestFindOriginDetectsOverlappingIncrements(t *testing.T) {
-	old := newWorld(seeded(3), ordinary).history
+	old := randomHistory(3)
 	last := old[len(old)-1].Rev
 	base := upTo(old, last/2)
 	rest := old[len(base):]
@@ -103,8 +136,8 @@ func TestFindOriginDetectsOverlappingIncrements(t *testing.T) {
 }
 
 func TestFindOriginDetectsForeignBackup(t *testing.T) {
-	old := newWorld(seeded(1), ordinary).history
-	other := newWorld(seeded(2), ordinary).history
+	old := randomHistory(1)
+	other := randomHistory(2)
 	for i := range other {
 		other[i].Digest += "other"
 	}

@@ -1,4 +1,4 @@
-package verify_test
+package compare
 
 import (
 	"cmp"
@@ -10,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/etcd-drill/etcd-drill/internal/compare"
 	"github.com/etcd-drill/etcd-drill/internal/evidence"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/internal/verdict"
@@ -86,8 +85,8 @@ func streamOfValues[T any](values []T) ledger.Stream[T] {
 	}
 }
 
-func (s *store) database() compare.Database {
-	return compare.Database{
+func (s *store) database() Database {
+	return Database{
 		Revision:  s.revision,
 		Compacted: s.compacted,
 		History:   streamOfValues(slices.DeleteFunc(slices.Clone(s.history), func(r ledger.Record) bool { return r.Rev <= s.compacted })),
@@ -101,15 +100,15 @@ func (s *store) database() compare.Database {
 func laterWrites() []string { return []string{"a=2", "d=1 e=1", "a=3", "b"} }
 
 // resultFor returns the comparison of a restore that took 3 seconds with a backup at revision 5.
-func resultFor(restored *store) compare.OwnResult {
-	return compare.OwnResult{
-		OldCluster: compare.OldCluster{
+func resultFor(restored *store) OwnResult {
+	return OwnResult{
+		OldCluster: OldCluster{
 			Before: newStore().database(),
 			After:  newStore().database(),
 			Last:   newStore().do(laterWrites()...).database(),
 		},
 		Restored: restored.database(),
-		Backup:   compare.Backup{Name: "a", From: 5, To: 5},
+		Backup:   Backup{Name: "a", From: 5, To: 5},
 		Took:     3 * time.Second,
 	}
 }
@@ -142,7 +141,7 @@ func TestCompareFindsTheRevisionOfCorrectData(t *testing.T) {
 		"reordered transaction": {restored: newStore().do("a=2", "e=1 d=1"), at: 7},
 	} {
 		var o evidence.OwnCode
-		if err := compare.OwnCode(&o, resultFor(c.restored)); err != nil || o.At != c.at || o.Renumbered != c.renumbered || o.Expired != c.expired {
+		if err := OwnCode(&o, resultFor(c.restored)); err != nil || o.At != c.at || o.Renumbered != c.renumbered || o.Expired != c.expired {
 			t.Errorf("%s: got %+v and %v; want revision %d, renumbered: %t, and %d expired keys", name, o, err, c.at, c.renumbered, c.expired)
 		}
 	}
@@ -168,7 +167,8 @@ func TestCompareNamesTheDifference(t *testing.T) {
 		"has the TTL 60s instead of 600s":      newStore().with(func(s *store) { s.leases[longLease] = ledger.Lease{ID: longLease, TTL: 60} }),
 		"a NOSPACE alarm that the old cluster": newStore().with(func(s *store) { s.state.Alarms = alarm }),
 	} {
-		if f := findingOf(t, compare.OwnCode(new(evidence.OwnCode), resultFor(restored))); f.Outcome != verdict.Damaged || !strings.Contains(f.Text, want) {
+		f := findingOf(t, OwnCode(new(evidence.OwnCode), resultFor(restored)))
+		if f.Outcome != verdict.Damaged || !strings.Contains(f.Text, want) {
 			t.Errorf("got %+v, want a failure with %q", f, want)
 		}
 	}
@@ -178,7 +178,7 @@ func TestCompareSaysThatDeltasHaveDroppedLeases(t *testing.T) {
 	result := resultFor(newStore().do("d=1", "e=1", "f=1", "g=1", "h=1"))
 	result.Last = newStore().do("d=1@1", "e=1@1", "f=1", "g=1", "h=1").database()
 	const want = "Keys from the deltas have lost their leases (2)"
-	if f := findingOf(t, compare.OwnCode(new(evidence.OwnCode), result)); f.Outcome != verdict.Damaged || !strings.Contains(f.Text, want) {
+	if f := findingOf(t, OwnCode(new(evidence.OwnCode), result)); f.Outcome != verdict.Damaged || !strings.Contains(f.Text, want) {
 		t.Errorf("got %+v, want a failure with %q", f, want)
 	}
 }
@@ -199,7 +199,7 @@ func TestCompareBlamesNothingThatAnUnknownHistoryCouldExplain(t *testing.T) {
 		r.Last = r.After
 		r.Unknown = "no WAL is left"
 		got := verdict.Intact
-		if err := compare.OwnCode(new(evidence.OwnCode), r); err != nil {
+		if err := OwnCode(new(evidence.OwnCode), r); err != nil {
 			got = findingOf(t, err).Outcome
 		}
 		if got != c.want {
@@ -221,13 +221,13 @@ func TestCompareTellsDeltasFromALaterBackup(t *testing.T) {
 	} {
 		r := resultFor(newStore().do(laterWrites()...))
 		r.Backup.Marker = first
-		r.Others = []compare.Backup{{Name: "b", From: 9, To: 9, IsLater: true, Markers: c.granted, Marker: second}}
+		r.Others = []Backup{{Name: "b", From: 9, To: 9, IsLater: true, Markers: c.granted, Marker: second}}
 		for _, id := range c.restored {
 			r.Restored.Leases[id] = ledger.Lease{ID: id, TTL: 60}
 			r.Grants = append(r.Grants, r.Restored.Leases[id])
 		}
 		got := verdict.Intact
-		if err := compare.OwnCode(new(evidence.OwnCode), r); err != nil {
+		if err := OwnCode(new(evidence.OwnCode), r); err != nil {
 			got = findingOf(t, err).Outcome
 		}
 		if got != c.want {
@@ -243,7 +243,7 @@ func TestCompareMembersNamesTheDifference(t *testing.T) {
 		`user "app" has a different password`:  newStore().with(func(s *store) { s.state.Auth.Users[0].Password = "second" }),
 		"the revision is 7 instead of 5":       newStore().do("x=1", "x"),
 	} {
-		f := findingOf(t, compare.OwnMembers(new(evidence.OwnCode), "m1", "m2", newStore().database(), other.database()))
+		f := findingOf(t, OwnMembers(new(evidence.OwnCode), "m1", "m2", newStore().database(), other.database()))
 		if f.Kind != verdict.Diverged || f.Member != "m2" || !strings.Contains(f.Text, want) {
 			t.Errorf("got %+v, want a divergence of m2 with %q", f, want)
 		}
@@ -254,7 +254,7 @@ func TestCompareNamesALostCompaction(t *testing.T) {
 	r := resultFor(newStore())
 	r.Before = newStore().with(func(s *store) { s.compacted = 4 }).database()
 	r.After = r.Before
-	f := findingOf(t, compare.OwnCode(new(evidence.OwnCode), r))
+	f := findingOf(t, OwnCode(new(evidence.OwnCode), r))
 	if f.Kind != verdict.Outdated || !strings.Contains(f.Text, "compaction to revision 4") || strings.Contains(f.Text, "revision 5") {
 		t.Errorf("got %+v, want an outdated backup that lacks the compaction, and no comparison of equal revisions", f)
 	}
