@@ -27,13 +27,15 @@ func TestReadingsOfAnApplicationsKeys(t *testing.T) {
 		want         []verdict.Kind
 		isIncomplete bool
 	}{
-		"unchanged":                  {later: readingAt(3, a, b)},
-		"a new key":                  {later: readingAt(4, a, b, ledger.KeyValue{Key: "c", Mod: 4})},
-		"empty":                      {later: readingAt(1), want: []verdict.Kind{verdict.Lost}},
-		"missing":                    {later: readingAt(3, a), want: []verdict.Kind{verdict.Missing}},
-		"altered":                    {later: readingAt(3, a, altered), want: []verdict.Kind{verdict.Changed}},
-		"altered and compacted":      {later: readingAt(9, a, altered), want: []verdict.Kind{verdict.Changed}},
-		"a different history":        {later: readingAt(9, a, ledger.KeyValue{Key: "c", Mod: 3}), want: []verdict.Kind{verdict.Phantom}, isIncomplete: true},
+		"unchanged":             {later: readingAt(3, a, b)},
+		"a new key":             {later: readingAt(4, a, b, ledger.KeyValue{Key: "c", Mod: 4})},
+		"empty":                 {later: readingAt(1), want: []verdict.Kind{verdict.Lost}},
+		"missing":               {later: readingAt(3, a), want: []verdict.Kind{verdict.Missing}},
+		"altered":               {later: readingAt(3, a, altered), want: []verdict.Kind{verdict.Changed}},
+		"altered and compacted": {later: readingAt(9, a, altered), want: []verdict.Kind{verdict.Changed}},
+		"a different history": {
+			later: readingAt(9, a, ledger.KeyValue{Key: "c", Mod: 3}), want: []verdict.Kind{verdict.Phantom}, isIncomplete: true,
+		},
 		"overwritten and compacted":  {later: readingAt(9, a, ledger.KeyValue{Key: "b", Mod: 8}), isIncomplete: true},
 		"deleted and compacted":      {later: readingAt(9, a), isIncomplete: true},
 		"deleted during the reading": {later: moving, isIncomplete: true},
