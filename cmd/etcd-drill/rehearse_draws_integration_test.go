@@ -83,5 +83,6 @@ func TestEveryValueIsDrawn(t *testing.T) {
 // The command finds this out by drawing until it gives up, which takes seconds.
 func TestDurationWithoutAPossibleRehearsalIsAUsageError(t *testing.T) {
 	t.Parallel()
+	usageErrorOf(t, nil, "rehearse", "--duration", "1m", "--fault", "typo")
 	usageErrorOf(t, nil, "rehearse", "--duration", "1m", "--members", "1", "--recovery", "replace")
 }

@@ -95,7 +95,7 @@ func TestDurationUsageErrors(t *testing.T) {
 	t.Parallel()
 	for _, args := range []string{
 		"--shard 1/2", "--duration 0s", "--duration 1m --shard 3/2", "--duration 1m --shard 1", "--duration 1m --count 2",
-		"--duration 1m --recovery all", "--duration 1m --dry-run", "--duration 1m --fault typo",
+		"--duration 1m --recovery all", "--duration 1m --dry-run",
 		"--history typo", "--history replace --members 1", "--history learner --recovery restart", "--survivors typo",
 		"--survivors kill --recovery restart", "--etcd-flag data-dir=/tmp", "--etcd-flag snapshot-count", "--interrupt restore --load idle",
 	} {

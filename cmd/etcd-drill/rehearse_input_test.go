@@ -23,17 +23,17 @@ func TestADryRunWarnsOfACertainBadResult(t *testing.T) {
 	t.Parallel()
 	g := NewWithT(t)
 	files := map[string]string{"a.yaml": "max-lost: 0\nsteps:\n- backup: a\n- writes: 5\n- restore: a\n- wait: 2m\n- wipe: all"}
-	g.Expect(requireExit(t, rehearseIn(t, files, "--dry-run --scenario a.yaml --timeout 1m"), exitPassed)).To(
-		MatchRegexp("Warning: a.yaml:5: .*max-lost.*\nWarning: a.yaml:6: .*--timeout.*\nWarning: a.yaml:7: .*NO VERDICT"))
-	output, err := rehearseIn(t, files, "--dry-run --scenario a.yaml -w json --max-lost 5").Output()
-	g.Expect(err).NotTo(HaveOccurred())
+	_, stderr := runInProcess(t, files, exitPassed, strings.Fields("rehearse --dry-run --scenario a.yaml --timeout 1m")...)
+	g.Expect(stderr).To(MatchRegexp("Warning: a.yaml:5: .*max-lost.*\nWarning: a.yaml:6: .*--timeout.*\nWarning: a.yaml:7: .*NO VERDICT"))
+	stdout, _ := runInProcess(t, files, exitPassed, strings.Fields("rehearse --dry-run --scenario a.yaml -w json --max-lost 5")...)
 	var previews []struct{ Warnings []string }
-	g.Expect(json.Unmarshal(output, &previews)).To(Succeed())
+	g.Expect(json.Unmarshal([]byte(stdout), &previews)).To(Succeed())
 	g.Expect(previews).To(ConsistOf(HaveField("Warnings", ConsistOf(HavePrefix("a.yaml:7: ")))))
 
 	examples, err := filepath.Abs("../../docs/examples/scenarios")
 	g.Expect(err).NotTo(HaveOccurred())
-	g.Expect(requireExit(t, userCommand(t, "rehearse", "--dry-run", "--scenario", examples), exitPassed)).NotTo(ContainSubstring(".yaml:"))
+	stdout, stderr = runInProcess(t, nil, exitPassed, "rehearse", "--dry-run", "--scenario", examples)
+	g.Expect(stdout + stderr).NotTo(ContainSubstring(".yaml:"))
 }
 
 // workflowCommand matches what a GitHub runner executes.
