@@ -68,18 +68,6 @@ func expectReplayableSequences(t *testing.T, machine explore.Machine, fixed stri
 	}
 }
 
-func TestEveryValueIsDrawn(t *testing.T) {
-	t.Parallel()
-	explorer, drawn := drawRehearsals(t, capableMachine, 150, "--seed 5 --max-lost 5")
-	for _, setting := range explorer.Coverage(drawn).Settings {
-		for _, count := range setting.Values {
-			if count.Rehearsals == 0 {
-				t.Errorf("%s %q was never drawn", setting.Name, count.Value)
-			}
-		}
-	}
-}
-
 // The command finds this out by drawing until it gives up, which takes seconds.
 func TestDurationWithoutAPossibleRehearsalIsAUsageError(t *testing.T) {
 	t.Parallel()

@@ -135,3 +135,15 @@ func TestAShortHuntUsesMostFaultsAndRequests(t *testing.T) {
 		}
 	}
 }
+
+func TestEveryValueIsDrawn(t *testing.T) {
+	t.Parallel()
+	explorer, drawn := drawRehearsals(t, capableMachine, 150, "--seed 5 --max-lost 5")
+	for _, setting := range explorer.Coverage(drawn).Settings {
+		for _, count := range setting.Values {
+			if count.Rehearsals == 0 {
+				t.Errorf("%s %q was never drawn", setting.Name, count.Value)
+			}
+		}
+	}
+}
