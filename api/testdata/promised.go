@@ -1,5 +1,5 @@
 // Package promised refers to each Go name that the last release has promised: those in its manual, in the manual's examples, and in the
-// scenarios that import only supported packages. .ci/documented compiles it in a separate module.
+// scenarios that import only supported packages. TestLastReleasesProgramsCompile compiles it in a separate module.
 //
 // Remove a name only together with an upgrade step in CHANGELOG.md.
 package promised
@@ -82,7 +82,7 @@ func _(v drill.RestoredCluster) { _ = []any{v.Canary, v.Canary.Revision, v.Clust
 func _(v drill.Spec) {
 	_ = []any{
 		v.AcceptRestart, v.Auth, v.Backup, v.BumpRevision, v.Check, v.Disaster, v.During, v.Etcd, v.EtcdFlags, v.Fault, v.History,
-		v.IntermediateEtcd, v.Interrupt, v.InterruptAt, v.Keys, v.Kubernetes, v.Lose, v.Members, v.ParseFault, v.RestoreEtcd, v.Route,
+		v.IntermediateEtcd, v.Interrupt, v.InterruptAt, v.Keys, v.Known, v.Kubernetes, v.Lose, v.Members, v.ParseFault, v.RestoreEtcd, v.Route,
 		v.Runbook, v.Scenario, v.Seed, v.SeparateWAL, v.Source, v.TLS, v.ValueBytes, v.Workers, v.Workload,
 	}
 }

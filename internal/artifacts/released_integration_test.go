@@ -115,6 +115,7 @@ func resultsSinceScenarios() map[string]map[string]report.Result {
 			"mistake-failed":   report.Failed,
 			"commands-failed":  report.Failed,
 		},
+		"50afe0b1": {"passed": report.Passed, "runbook": report.Passed, "token-known": report.Passed, "token-failed": report.Failed},
 	}
 }
 
