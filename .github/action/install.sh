@@ -25,9 +25,10 @@ fetch() {
 request_build() {
   echo "build=true"
   echo "sum=$(cksum <"$root/go.sum" | tr ' ' -)"
-  # Go 1.21 and later download the toolchain that go.mod requires, and only for that command.
-  if ! (cd / && GOTOOLCHAIN=local go version 2>/dev/null) | grep -Eq ' go1\.(2[1-9]|[3-9][0-9])'; then
+  # An older Go would download the first release of Go 1.27, which lacks the later security fixes.
+  if ! (cd / && GOTOOLCHAIN=local go version 2>/dev/null) | grep -Eq ' go1\.(2[7-9]|[3-9][0-9])'; then
     echo "setup-go=true"
+    echo "previous-toolchain=${GOTOOLCHAIN:-}"
     echo "previous-go=$(command -v go)"
   fi
 }
@@ -61,6 +62,7 @@ build() {
     go build -C "$root" -trimpath -buildvcs=false -o "$program" ./cmd/etcd-drill
   if [[ -n ${PREVIOUS_GO:-} ]]; then # setup-go has put a newer Go in front of it
     dirname "$PREVIOUS_GO" >>"$GITHUB_PATH"
+    echo "GOTOOLCHAIN=${PREVIOUS_TOOLCHAIN:-}" >>"$GITHUB_ENV" # setup-go has set it to "local"
   fi
 }
 

@@ -8,20 +8,20 @@ permissions:
 
 jobs:
   bench:
-    runs-on: ubuntu-24.04
+    runs-on: ubuntu-26.04
     timeout-minutes: 60
     steps:
       # For a pull request, the default is its merge commit, whose first parent is the base.
-      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           path: pr
           fetch-depth: 2
       - run: git -C pr worktree add ../base HEAD^1
-      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           repository: etcd-drill/etcd-drill
           path: etcd-drill
-      - uses: actions/setup-go@924ae3a1cded613372ab5595356fb5720e22ba16 # v6.5.0
+      - uses: actions/setup-go@d8cbb8045d7f43706b9177cceb36c1f91a6644d5 # v7.1.0
         with:
           go-version-file: pr/go.mod
           cache-dependency-path: "*/go.sum"
@@ -32,7 +32,7 @@ jobs:
         run: >-
           etcd-drill/build/etcd-drill bench --runtime process --sizes 256MiB
           --etcd base=./base/bin,pr=./pr/bin --max-slowdown 20% --out results --dir logs
-      - uses: actions/upload-artifact@b7c566a772e6b6bfb58ed0dc250532a479d7789f # v6.0.0
+      - uses: actions/upload-artifact@cf430e030ddbb5b0abf93d22962f4752f3646cd9 # v7.0.2
         if: ${{ !cancelled() }}
         with:
           name: restore-time

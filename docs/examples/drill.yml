@@ -11,7 +11,7 @@ permissions:
 
 jobs:
   rehearse:
-    runs-on: ubuntu-24.04
+    runs-on: ubuntu-26.04
     timeout-minutes: 30
     steps:
       - id: drill
@@ -23,14 +23,14 @@ jobs:
       - run: echo "back after $RTO"
         env:
           RTO: ${{ steps.drill.outputs.rto }}
-      - uses: actions/upload-artifact@b7c566a772e6b6bfb58ed0dc250532a479d7789f # v6.0.0
+      - uses: actions/upload-artifact@cf430e030ddbb5b0abf93d22962f4752f3646cd9 # v7.0.2
         if: always()
         with:
           name: drill
           path: ${{ steps.drill.outputs.folder }}
 
   backup:
-    runs-on: ubuntu-24.04
+    runs-on: ubuntu-26.04
     timeout-minutes: 30
     steps:
       # Download the backup with your storage provider's client, for example:
@@ -40,7 +40,7 @@ jobs:
         with:
           backup: backup.db
           rto: 2m
-      - uses: actions/upload-artifact@b7c566a772e6b6bfb58ed0dc250532a479d7789f # v6.0.0
+      - uses: actions/upload-artifact@cf430e030ddbb5b0abf93d22962f4752f3646cd9 # v7.0.2
         if: always()
         with:
           name: backup
