@@ -64,10 +64,10 @@ func TestActionDownloadsItsRelease(t *testing.T) {
 	}{
 		"release":           {env: "ACTION_REF=v1.0.0", program: "released"},
 		"macOS":             {env: "ACTION_REF=v1.0.0 RUNNER_OS=macOS RUNNER_ARCH=ARM64", program: "released"},
-		"no such platform":  {env: "ACTION_REF=v1.0.0 RUNNER_ARCH=ARM", goIs: "go1.24.1", outputs: "build sum"},
-		"no such release":   {env: "ACTION_REF=v2.0.0", goIs: "go1.21.0", outputs: "build sum"},
+		"no such platform":  {env: "ACTION_REF=v1.0.0 RUNNER_ARCH=ARM", goIs: "go1.27.5", outputs: "build sum"},
+		"no such release":   {env: "ACTION_REF=v2.0.0", goIs: "go1.27.0", outputs: "build sum"},
 		"branch":            {env: "ACTION_REF=main", goIs: "go1.30.2", outputs: "build sum"},
-		"old Go":            {env: "ACTION_REF=main", goIs: "go1.20.14", outputs: "build sum setup-go previous-go"},
+		"old Go":            {env: "ACTION_REF=main", goIs: "go1.26.9", outputs: "build sum setup-go previous-toolchain previous-go"},
 		"checksum mismatch": {env: "ACTION_REF=v1.0.0-wrong-sum", problem: "does not match"},
 		"no checksums":      {env: "ACTION_REF=v1.0.0-no-sums", problem: "has no SHA256SUMS"},
 		"server error":      {env: "ACTION_REF=v1.0.0-forbidden", problem: "HTTP status 403"},

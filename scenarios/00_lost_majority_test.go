@@ -55,9 +55,9 @@ var _ = Describe("a cluster that has lost its majority", Label("etcd", "disaster
 		},
 		Entry("3 members lose 2", Label("size:3", "fault:kill", "smoke", "short", "kube"), 3, defaultVersion),
 		Entry("5 members lose 3", Label("size:5", "containers"), 5, defaultVersion),
-		Entry("7 members lose 4", Label("size:7", "full"), 7, defaultVersion),
-		Entry("3 members of etcd 3.6 lose 2", Label("size:3", "version:3.6", "full"), 3, "3.6"),
-		Entry("3 members of etcd 3.5 lose 2", Label("size:3", "version:3.5", "full"), 3, "3.5"),
+		Entry("7 members lose 4", Label("size:7", "nightly"), 7, defaultVersion),
+		Entry("3 members of etcd 3.6 lose 2", Label("size:3", "version:3.6", "nightly"), 3, "3.6"),
+		Entry("3 members of etcd 3.5 lose 2", Label("size:3", "version:3.5", "nightly"), 3, "3.5"),
 	)
 
 	// A copy of member/snap/db has no hash, so etcdutl restores it only with --skip-hash-check.
@@ -76,7 +76,7 @@ var _ = Describe("a cluster that has lost its majority", Label("etcd", "disaster
 			Expect(plan.HashChecked).To(BeFalse())
 		},
 		Entry("3 members lose 2", Label("size:3", "smoke", "short", "kube"), 3),
-		Entry("5 members lose 3", Label("size:5", "full"), 5),
-		Entry("7 members lose 4", Label("size:7", "full"), 7),
+		Entry("5 members lose 3", Label("size:5", "nightly"), 5),
+		Entry("7 members lose 4", Label("size:7", "nightly"), 7),
 	)
 })

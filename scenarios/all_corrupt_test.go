@@ -12,7 +12,7 @@ import (
 
 // Every database is corrupt, and the last snapshot is old. The members' WALs still have the writes that came after it.
 var _ = Describe("WALs replayed", Label("etcd", "disaster:databases-damaged", "via:replay", "size:3"), func() {
-	It("no acknowledged write is lost after a power loss", Label(needsFaultyDisks), func(ctx SpecContext) {
+	It("no acknowledged write is lost after a power loss", func(ctx SpecContext) {
 		etcd := startWorkload(ctx, drill.Spec{Members: 3, Fault: "lose-power"})
 		etcd.Do("backup: nightly")
 		etcd.Do("writes: 200")
@@ -25,7 +25,7 @@ var _ = Describe("WALs replayed", Label("etcd", "disaster:databases-damaged", "v
 		Expect(etcd.Finish().Scenario.Recoveries()).To(ConsistOf(HaveField("Loss.Writes", BeZero())))
 	})
 
-	It("with one WAL of three, the writes that its member has applied are recovered", func(ctx SpecContext) {
+	It("with one WAL of three, the writes that its member has applied are recovered", Label("nightly"), func(ctx SpecContext) {
 		etcd := startWorkload(ctx, drill.Spec{Members: 3})
 		etcd.Do("backup: nightly")
 		etcd.Do("writes: 200")
@@ -39,7 +39,7 @@ var _ = Describe("WALs replayed", Label("etcd", "disaster:databases-damaged", "v
 
 	// The following specs run complete drills. The first needs the workload's full rate, so that the leader's WAL has uncommitted entries,
 	// and the second expects a failure.
-	It("no acknowledged write is lost after a partition of the leader, with authentication and a separate WAL", Label("full"),
+	It("no acknowledged write is lost after a partition of the leader, with authentication and a separate WAL", Label("nightly"),
 		func(ctx SpecContext) {
 			skipUnlessSupported(ctx, faults.Partition(1))
 			verdict := rehearseReplay(ctx, drill.Spec{Fault: "damage", During: drill.LeaderPartition, Auth: true, SeparateWAL: true})
@@ -47,7 +47,7 @@ var _ = Describe("WALs replayed", Label("etcd", "disaster:databases-damaged", "v
 			Expect(verdict.Loss.Writes).To(BeZero())
 		})
 
-	It("a member that does not sync its WAL fails the rehearsal", Label(needsFaultyDisks), func(ctx SpecContext) {
+	It("a member that does not sync its WAL fails the rehearsal", func(ctx SpecContext) {
 		verdict := rehearseReplay(ctx, drill.Spec{Fault: "lose-power", EtcdFlags: "unsafe-no-fsync=true"})
 		Expect(verdict.Outcome).To(Equal(drill.Damaged))
 	})

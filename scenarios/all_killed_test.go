@@ -28,9 +28,9 @@ var _ = Describe("all killed", Label("etcd", "disaster:all-killed"), func() {
 			Expect(etcd).To(HaveFreshClusterID())
 			Expect(etcd.Finish().Verdict.Loss.Writes).To(BeNumerically(">=", 100), "the writes after the snapshot should be lost")
 		},
-		Entry("1 member", Label("size:1", "full"), 1),
+		Entry("1 member", Label("size:1", "nightly"), 1),
 		Entry("3 members", Label("size:3", "short", "via:snapshot-before"), 3),
-		Entry("5 members", Label("size:5", "full"), 5),
+		Entry("5 members", Label("size:5", "nightly"), 5),
 	)
 
 	// This table runs the phases, because the steps' workload revokes leases, which makes etcd flush its database.
@@ -78,12 +78,12 @@ var _ = Describe("all killed", Label("etcd", "disaster:all-killed"), func() {
 			Expect(verdict.Loss.Writes).To(BeNumerically(">", 0), "the unflushed writes should be lost")
 		},
 		Entry("3 members", Label("size:3", "short"), 3),
-		Entry("5 members", Label("size:5", "full"), 5),
-		Entry("3 members of etcd 3.6", Label("size:3", "version:3.6", "full"), 3),
-		Entry("3 members of etcd 3.5", Label("size:3", "version:3.5", "full"), 3),
+		Entry("5 members", Label("size:5", "nightly"), 5),
+		Entry("3 members of etcd 3.6", Label("size:3", "version:3.6", "nightly"), 3),
+		Entry("3 members of etcd 3.5", Label("size:3", "version:3.5", "nightly"), 3),
 	)
 
-	It("a restart from the write-ahead logs loses nothing", Label("via:restart", "size:3", "full"), func(ctx SpecContext) {
+	It("a restart from the write-ahead logs loses nothing", Label("via:restart", "size:3", "nightly"), func(ctx SpecContext) {
 		etcd := startWorkload(ctx, drill.Spec{Members: 3})
 
 		etcd.Inject(faults.Kill(faults.All))

@@ -15,7 +15,7 @@ import (
 
 // All machines lose power at the same time, and unsynced data is lost. etcd syncs before it acknowledges a write, so no acknowledged write
 // is lost. The last spec disables syncing to show that the fault does discard data.
-var _ = Describe("power lost", Label("etcd", "disaster:power-lost", needsFaultyDisks), func() {
+var _ = Describe("power lost", Label("etcd", "disaster:power-lost"), func() {
 	DescribeTable("the same cluster recovers with every acknowledged write",
 		func(ctx SpecContext, size int) {
 			etcd := startWorkload(ctx, drill.Spec{Members: size, Fault: "lose-power"})
@@ -26,12 +26,12 @@ var _ = Describe("power lost", Label("etcd", "disaster:power-lost", needsFaultyD
 			etcd.Heal()
 			Expect(etcd.Finish().Verdict).To(BeIntact())
 		},
-		Entry("1 member", Label("size:1", "full"), 1),
+		Entry("1 member", Label("size:1", "nightly"), 1),
 		Entry("3 members", Label("size:3", "fault:lose-power"), 3),
 	)
 
 	// This spec runs the phases, because steps end with a verification, which this member would fail.
-	It("a member that does not sync loses all keys", Label("size:1"), func(ctx SpecContext) {
+	It("a member that does not sync loses all keys", Label("size:1", "nightly"), func(ctx SpecContext) {
 		fault := faults.LosePower(faults.All)
 		skipUnlessSupported(ctx, fault)
 		d := openDrill(ctx, drill.Spec{Members: 1, Fault: fault.Name(), Lose: fault.Target()}, "--unsafe-no-fsync=true")

@@ -10,7 +10,7 @@ import (
 
 // All members are shut down gracefully and never restarted. Each member has flushed every write that it applied.
 var _ = Describe("all stopped", Label("etcd", "disaster:all-stopped"), func() {
-	It("the database of a gracefully stopped member contains every write that it applied", Label("via:db", "size:3", "full"),
+	It("the database of a gracefully stopped member contains every write that it applied", Label("via:db", "size:3", "nightly"),
 		func(ctx SpecContext) {
 			etcd := startCluster(ctx, 3)
 			etcd.StartWorkload()

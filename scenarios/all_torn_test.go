@@ -9,7 +9,7 @@ import (
 )
 
 // A power failure has left a part of a record at the end of every WAL. That record was never acknowledged.
-var _ = Describe("torn WALs", Label("etcd", "disaster:all-killed", "size:3", "full"), func() {
+var _ = Describe("torn WALs", Label("etcd", "disaster:all-killed", "size:3", "nightly"), func() {
 	DescribeTable("can be recovered from, both before and after etcd has repaired them", func(ctx SpecContext, steps ...string) {
 		etcd := startWorkload(ctx, drill.Spec{Members: 3, SeparateWAL: true})
 		for _, fault := range [][]string{{"tear-log: all"}, {"tear-log: all", "heal: all", "writes: 50", "kill: all"}} {

@@ -21,10 +21,10 @@ var _ = Describe("all members degraded", Label("etcd", "disaster:all-troubled", 
 
 			Expect(etcd.Finish().Verdict).To(BeIntact())
 		},
-		Entry("their disks are full", Label(needsFaultyDisks), faults.FullDisk(faults.All)),
-		Entry("their disks fail", Label(needsFaultyDisks, "full"), faults.FailDisk(faults.All)),
-		Entry("their disks are slow", Label(needsFaultyDisks, "full"), faults.SlowDisk(faults.All)),
-		Entry("their network is slow", Label("full"), faults.SlowNetwork(faults.All)),
-		Entry("their network loses packets", Label("full"), faults.LossyNetwork(faults.All)),
+		Entry("their disks are full", Label("nightly"), faults.FullDisk(faults.All)),
+		Entry("their disks fail", Label("nightly"), faults.FailDisk(faults.All)),
+		Entry("their disks are slow", Label("nightly"), faults.SlowDisk(faults.All)),
+		Entry("their network is slow", Label("nightly"), faults.SlowNetwork(faults.All)),
+		Entry("their network loses packets", Label("nightly", "containers"), faults.LossyNetwork(faults.All)),
 	)
 })

@@ -28,8 +28,8 @@ var _ = Describe("all wiped", Label("etcd", "disaster:all-wiped"), func() {
 			Expect(etcd).To(HaveFreshClusterID())
 			Expect(etcd.Finish().Verdict.Loss.Writes).To(BeNumerically(">=", 100), "the writes after the snapshot should be lost")
 		},
-		Entry("1 member", Label("size:1", "full"), 1),
-		Entry("3 members", Label("size:3", "short", "full"), 3),
+		Entry("1 member", Label("size:1", "nightly"), 1),
+		Entry("3 members", Label("size:3", "short", "nightly"), 3),
 	)
 
 	It("one member is restored, the others are added to it, and all of them hold every write up to the restore point",

@@ -83,7 +83,7 @@ func busySeeds() (entries []TableEntry) {
 	for seed := range uint64(12) {
 		labels := Labels{}
 		if seed > 0 {
-			labels = Label("full")
+			labels = Label("nightly")
 		}
 		entries = append(entries, Entry(fmt.Sprintf("seed %d", seed+1), labels, seed+1))
 	}

@@ -70,7 +70,7 @@ var _ = Describe("an application keeps running during a restore", func() {
 		Expect(app.Get("first")).To(BeEmpty(), "the first write reuses the revision of the lost one, unless the fixture has used it up")
 	})
 
-	It("has two leaders, unless the leader watches its own key", Label("containers"), func(ctx SpecContext) {
+	It("has two leaders, unless the leader watches its own key", Label("containers", "nightly"), func(ctx SpecContext) {
 		etcd := drilltest.Start(drilltest.WithContext(ctx, GinkgoTB()), drill.DefaultSpec())
 		trusting := newCandidate(etcd, "/trusting")
 		watchful := newCandidate(etcd, "/watchful")

@@ -41,14 +41,14 @@ var _ = Describe("directory deleted", Label("etcd", "issue:bbolt#1057", "disaste
 			Expect(etcd).To(HaveIntactKeyspace())
 		},
 		Entry("1 member", Label("size:1")),
-		Entry("1 member of etcd 3.6", Label("size:1", "version:3.6", "full")),
-		Entry("1 member of etcd 3.5", Label("size:1", "version:3.5", "full")),
+		Entry("1 member of etcd 3.6", Label("size:1", "version:3.6", "nightly")),
+		Entry("1 member of etcd 3.5", Label("size:1", "version:3.5", "nightly")),
 	)
 
 	// These releases reopen the database by path to send a snapshot, and then hang (etcd-io/bbolt#1057). This table runs the phases,
 	// because a step has no deadline of its own, and ends the scenario if it fails.
 	DescribeTable("a hanging save is aborted at its deadline and leaves no file, and the member keeps running",
-		Label("issue:etcd#10298", "issue:etcd#13166", "issue:talos#14212", "via:hanging-save", "full"),
+		Label("issue:etcd#10298", "issue:etcd#13166", "issue:talos#14212", "via:hanging-save", "nightly"),
 		func(ctx SpecContext) {
 			d := openDrill(ctx, drill.Spec{
 				Members: 1, Fault: "kill", Lose: faults.All, Source: recovery.SavedSnapshot, Backup: drill.Before,

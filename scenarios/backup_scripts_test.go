@@ -56,13 +56,9 @@ func crashedOnClosedAuthBackend(runDir string) bool {
 }
 
 // The example scripts from docs/runbook.md back up and restore the cluster in each built-in disaster.
-var _ = Describe("user-supplied backup and restore scripts", Label("etcd", "full", "via:runbook", needsProcesses), func() {
+var _ = Describe("user-supplied backup and restore scripts", Label("etcd", "nightly", "via:runbook"), func() {
 	for _, found := range spec.Disasters() {
-		labels := Label("disaster:listed-" + found.Name)
-		if found.Fault == "lose-power" {
-			labels = append(labels, needsFaultyDisks)
-		}
-		It("recover from this disaster: "+found.Text, labels, func(ctx SpecContext) {
+		It("recover from this disaster: "+found.Text, Label("disaster:listed-"+found.Name), func(ctx SpecContext) {
 			skipUnlessProcesses()
 			skipUnlessSupported(ctx, faultOf(found.Name))
 			s := drill.DefaultSpec()

@@ -20,6 +20,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/scenario"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
+	"github.com/etcd-drill/etcd-drill/internal/sys/needs"
 	"github.com/etcd-drill/etcd-drill/scenarios/builtin"
 )
 
@@ -31,7 +32,7 @@ var _ = Describe("the built-in suite", Label("builtin"), func() {
 	for _, name := range names {
 		labels := Label("etcd")
 		if name != everyCommit {
-			labels = append(labels, "full")
+			labels = append(labels, "nightly")
 		}
 		files = append(files, Entry(name, labels, name))
 	}
@@ -39,7 +40,7 @@ var _ = Describe("the built-in suite", Label("builtin"), func() {
 	DescribeTable("passes", func(ctx SpecContext, name string) {
 		s := builtinSpec(name)
 		if err := spec.Needs(spec.Spec{Request: spec.Request(s)})(must(suite.runtime.Abilities(ctx))); err != nil {
-			Skip(err.Error())
+			needs.Missing(GinkgoT(), "a different runtime: "+err.Error())
 		}
 		config := runtimeConfig(suite.suiteConfig)
 		config.Assertions = cmp.Or(os.Getenv(assertions.Variable), "all")
@@ -58,14 +59,14 @@ var _ = Describe("the built-in suite", Label("builtin"), func() {
 		expectDescribedState(name, artifacts.Folder(result.Folder))
 	}, files)
 
-	It("has only settings that these specs apply, and a file for every commit", Label("smoke"), func() {
+	It("has only settings that these specs apply, and a file for every commit", func() {
 		Expect(names).To(ContainElement(everyCommit))
 		for _, name := range names {
 			Expect(builtinSpec(name).Check()).To(Succeed())
 		}
 	})
 
-	It("attributes a failure to a known bug only if all its findings are known", Label("smoke"), func() {
+	It("attributes a failure to a known bug only if all its findings are known", func() {
 		s := drill.DefaultSpec()
 		s.Scenario = "steps: [pause: leader]"
 		const link = "https://example.com/bug"

@@ -12,7 +12,7 @@ import (
 // The cluster has a learner when the quorum is lost. After --force-new-cluster, the learner must not remain in the member list.
 var _ = Describe("quorum killed in a cluster with a learner", Label("etcd", "disaster:quorum-killed-beside-a-learner"), func() {
 	It("after --force-new-cluster, the learner is no longer a member, and the survivor keeps the cluster ID",
-		Label("issue:etcd#12285", "issue:etcd#20893", "issue:etcd#20055", "via:force-new-cluster", "size:3", "full"), func(ctx SpecContext) {
+		Label("issue:etcd#12285", "issue:etcd#20893", "issue:etcd#20055", "via:force-new-cluster", "size:3", "nightly"), func(ctx SpecContext) {
 			etcd := startWorkload(ctx, drill.Spec{Members: 3}, "--snapshot-count=100")
 			etcd.Do("request: learner-add")
 			etcd.Do("writes: 1000") // so that a Raft snapshot lists the learner

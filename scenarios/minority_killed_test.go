@@ -26,8 +26,8 @@ var _ = Describe("loss of a minority", Label("etcd", "disaster:tolerable-loss"),
 			Expect(report.Verdict.Loss.Writes).To(BeZero())
 			Expect(report.Identity.NewCluster).To(Equal(report.Identity.OldCluster))
 		},
-		Entry("3 members lose 1", Label("size:3", "short", "full"), 3),
-		Entry("5 members lose 2", Label("size:5", "full"), 5),
-		Entry("7 members lose 3", Label("size:7", "full"), 7),
+		Entry("3 members lose 1", Label("size:3", "short", "nightly"), 3),
+		Entry("5 members lose 2", Label("size:5", "nightly"), 5),
+		Entry("7 members lose 3", Label("size:7", "nightly"), 7),
 	)
 })

@@ -27,6 +27,6 @@ var _ = Describe("loss of a minority of disks", Label("etcd", "disaster:tolerabl
 			Expect(report.Identity.NewMembers).To(HaveLen(size))
 		},
 		Entry("3 members lose 1", Label("size:3", "short"), 3),
-		Entry("5 members lose 2", Label("size:5", "full"), 5),
+		Entry("5 members lose 2", Label("size:5", "nightly"), 5),
 	)
 })

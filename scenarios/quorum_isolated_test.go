@@ -12,7 +12,7 @@ import (
 // The zone that hosts the quorum is cut off from the network. Its members keep running, and the remaining members can only serve reads.
 var _ = Describe("quorum isolated", Label("etcd", "disaster:quorum-isolated"), func() {
 	It("a snapshot saved from a survivor restores every write up to its restore point",
-		Label("via:snapshot", "size:3", "short", "kube", "full"),
+		Label("via:snapshot", "size:3", "short", "kube", "nightly"),
 		func(ctx SpecContext) {
 			etcd := startWorkload(ctx, drill.Spec{Members: 3, Fault: "isolate", Lose: faults.Quorum})
 

@@ -19,14 +19,14 @@ import (
 //
 // Steps do not suffice, because they cannot inject a fault during either operation.
 var _ = Describe("quorum killed during another operation", Label("etcd", "disaster:bad-moment", "via:snapshot", "size:3"), func() {
-	It("if a member was joining, the restored cluster has only the planned members", func(ctx SpecContext) {
+	It("if a member was joining, the restored cluster has only the planned members", Label("nightly"), func(ctx SpecContext) {
 		dir := runDrillDuring(ctx, drill.MemberAdd)
 		var source recovery.Source
 		Expect(json.Unmarshal(must(os.ReadFile(filepath.Join(dir, "source", "source.json"))), &source)).To(Succeed())
 		Expect(source.Members).To(HaveLen(4), "the snapshot should list the new member")
 	})
 
-	It("if the restore is killed, it is repeated from the same snapshot", func(ctx SpecContext) {
+	It("if the restore is killed, it is repeated from the same snapshot", Label("nightly"), func(ctx SpecContext) {
 		dir := runDrillDuring(ctx, drill.Restoring)
 		events := string(must(os.ReadFile(filepath.Join(dir, "events.jsonl"))))
 		Expect(strings.Count(events, `"event":"planned"`)).To(Equal(2))

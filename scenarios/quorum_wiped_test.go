@@ -24,7 +24,7 @@ var _ = Describe("quorum wiped", Label("etcd", "disaster:quorum-wiped"), func() 
 			Expect(etcd).To(HaveFreshClusterID())
 		},
 		Entry("3 members lose 2", Label("size:3", "short", "kube", "fault:wipe", "containers"), 3),
-		Entry("5 members lose 3", Label("size:5", "full"), 5),
+		Entry("5 members lose 3", Label("size:5", "nightly"), 5),
 	)
 
 	DescribeTable("the database of a stopped survivor restores every write up to its restore point", Label("via:db"),
@@ -43,7 +43,7 @@ var _ = Describe("quorum wiped", Label("etcd", "disaster:quorum-wiped"), func() 
 			Expect(etcd).To(HaveIntactKeyspace())
 			Expect(etcd).To(HaveFreshClusterID())
 		},
-		Entry("3 members lose 2", Label("size:3", "short", "kube", "full"), 3),
-		Entry("5 members lose 3", Label("size:5", "full"), 5),
+		Entry("3 members lose 2", Label("size:3", "short", "kube", "nightly"), 3),
+		Entry("5 members lose 3", Label("size:5", "nightly"), 5),
 	)
 })

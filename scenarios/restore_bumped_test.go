@@ -36,10 +36,10 @@ var _ = Describe("all killed, revision bumped", Label("etcd", "disaster:all-kill
 				HaveField("Name", "bump"), HaveField("State", "proved"), HaveField("Text", ContainSubstring("reject reads")),
 			)))
 		},
-		Entry("3 members from a snapshot", Label("via:snapshot", "size:3", "short"), 3),
-		Entry("1 member from a snapshot", Label("via:snapshot", "size:1", "full"), 1),
-		Entry("1 member of etcd 3.5", Label("via:snapshot", "size:1", "version:3.5"), 1),
-		Entry("1 member of etcd 3.6", Label("via:snapshot", "size:1", "version:3.6"), 1),
+		Entry("3 members from a snapshot", Label("via:snapshot", "size:3", "short", "nightly"), 3),
+		Entry("1 member from a snapshot", Label("via:snapshot", "size:1", "nightly"), 1),
+		Entry("1 member of etcd 3.5", Label("via:snapshot", "size:1", "version:3.5", "nightly"), 1),
+		Entry("1 member of etcd 3.6", Label("via:snapshot", "size:1", "version:3.6", "nightly"), 1),
 	)
 
 	// These steps run as a scenario file, because Restore would fail the spec.

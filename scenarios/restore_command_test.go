@@ -23,7 +23,7 @@ import (
 //
 // Steps do not suffice, because they neither run that command nor upgrade a cluster.
 var _ = Describe("etcd-drill restore with its embedded etcdutl", Label(
-	"etcd", "disaster:back-on-another-version", "via:snapshot", "size:3", "full", needsProcesses,
+	"etcd", "disaster:back-on-another-version", "via:snapshot", "size:3", "nightly",
 ), func() {
 	DescribeTable("restores a cluster that has all data and can be upgraded",
 		func(ctx SpecContext, versions ...string) {

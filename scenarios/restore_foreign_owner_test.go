@@ -27,7 +27,7 @@ import (
 // Steps do not suffice, because they run etcdutl and etcd as the same user.
 var _ = Describe("restored as root", Label("etcd", "disaster:restored-as-root", "size:1"), func() {
 	It("etcd exits with \"permission denied\" as a different user, and starts after a chown",
-		Label("issue:rke2#6466", "issue:etcd#14851", "via:chown", needsProcesses), func(ctx SpecContext) {
+		Label("issue:rke2#6466", "issue:etcd#14851", "via:chown", "nightly"), func(ctx SpecContext) {
 			if os.Geteuid() != 0 || suite.runtime.Name() != string(host.Process) {
 				Skip("requires root and the process runtime")
 			}

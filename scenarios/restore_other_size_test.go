@@ -29,9 +29,9 @@ var _ = Describe("a different cluster size", Label("etcd", "disaster:back-in-ano
 			Expect(report.Identity.NewMembers).To(HaveLen(to))
 			Expect(report.Identity.NewCluster).To(And(Equal(report.Identity.PlannedCluster), Not(Equal(report.Identity.OldCluster))))
 		},
-		Entry("3 members restored as 1", Label("size:3-to-1", "full"), 3, 1),
-		Entry("1 member restored as 3", Label("size:1-to-3"), 1, 3),
-		Entry("3 members restored as 5", Label("size:3-to-5", "full"), 3, 5),
-		Entry("5 members restored as 3", Label("size:5-to-3", "full"), 5, 3),
+		Entry("3 members restored as 1", Label("size:3-to-1", "nightly"), 3, 1),
+		Entry("1 member restored as 3", Label("size:1-to-3", "nightly"), 1, 3),
+		Entry("3 members restored as 5", Label("size:3-to-5", "nightly"), 3, 5),
+		Entry("5 members restored as 3", Label("size:5-to-3", "nightly"), 5, 3),
 	)
 })

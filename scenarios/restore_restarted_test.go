@@ -14,7 +14,7 @@ import (
 // All members of a restored cluster are killed right after they start. Any restored state that exists only in memory would be lost.
 var _ = Describe("quorum killed, then all restored members killed", Label("etcd", "disaster:quorum-killed-then-all"), func() {
 	It("a restored cluster keeps its identity and every write up to its restore point when it is killed and restarted",
-		Label("via:snapshot", "size:3", "issue:etcd#7834", "issue:etcd#13766"), func(ctx SpecContext) {
+		Label("via:snapshot", "size:3", "issue:etcd#7834", "issue:etcd#13766", "nightly"), func(ctx SpecContext) {
 			// The members flush only on request, so the time that it takes to verify the restore persists nothing. The spec writes its own
 			// keys, because the workload would compact the restored data before the kill.
 			etcd := startClusterFor(ctx, faults.Kill(faults.All), 3, "--backend-batch-interval=1h", "--backend-batch-limit=1000000")

@@ -14,7 +14,7 @@ import (
 // The restored cluster is lost as well, and only a backup of that cluster remains.
 var _ = Describe("lost twice", Label("etcd", "disaster:lost-twice"), func() {
 	It("the second restore creates another new cluster with all the data of the first",
-		Label("issue:k3s#2301", "issue:k3s#2337", "via:snapshot", "size:1"), func(ctx SpecContext) {
+		Label("issue:k3s#2301", "issue:k3s#2337", "via:snapshot", "size:1", "nightly"), func(ctx SpecContext) {
 			etcd := startCluster(ctx, 1)
 			write := func(prefix string) {
 				client := connect(etcd)

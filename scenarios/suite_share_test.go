@@ -33,7 +33,7 @@ func focusOnShare(config *types.SuiteConfig, preview Report, count, index string
 	return nil
 }
 
-var _ = Describe("the shares", Label("smoke"), func() {
+var _ = Describe("the shares", func() {
 	It("run every spec exactly once", func(ctx SpecContext) {
 		all := must(preview(ctx, types.NewDefaultSuiteConfig()))
 		var selected []string

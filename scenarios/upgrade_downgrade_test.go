@@ -14,7 +14,7 @@ import (
 
 // A downgrade must be enabled while the newer cluster is still running. Without that, the backup can still be restored on etcd 3.5, which
 // does not check the storage version, but a later upgrade can fail.
-var _ = Describe("an older version", Label("etcd", "disaster:back-on-an-older-version", "full"), func() {
+var _ = Describe("an older version", Label("etcd", "disaster:back-on-an-older-version", "nightly"), func() {
 	DescribeTable("a snapshot saved while a downgrade is enabled starts on both versions, and the downgrade continues",
 		Label("issue:k8s-snap#2795", "via:downgraded-snapshot", "size:1"),
 		func(ctx SpecContext, restore string, mustCancel bool, wantMinor string) {

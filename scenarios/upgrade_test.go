@@ -24,7 +24,7 @@ import (
 // Quorum is lost during a rolling upgrade or downgrade under load. The first version label is the version that the members are leaving, and
 // the last is the version used for the restore. Problems with such a restore appear at the next upgrade rather than in the data.
 var _ = Describe("quorum killed in the middle of an upgrade", Label(
-	"etcd", "issue:k8s-snap#2795", "disaster:mid-upgrade", "via:snapshot", "size:3", "full",
+	"etcd", "issue:k8s-snap#2795", "disaster:mid-upgrade", "via:snapshot", "size:3", "nightly",
 ), func() {
 	DescribeTable("the cluster is restored on the old version, has all data and can be upgraded",
 		func(ctx SpecContext, upgraded, from, to string) {

@@ -33,6 +33,6 @@ var _ = Describe("quorum killed, alarm raised", Label("etcd", "disaster:quorum-k
 			Expect(report.Verdict.Hazards).To(ContainElement(HaveField("Text", ContainSubstring("alarm is disarmed"))))
 		},
 		Entry("NOSPACE, restored with a larger quota", Label("via:larger-quota", "issue:etcd#9992", "issue:etcd#17318"), "fill-quota", "NOSPACE"),
-		Entry("CORRUPT", Label("via:snapshot", "full"), "request: alarm-corrupt", "CORRUPT"),
+		Entry("CORRUPT", Label("via:snapshot", "nightly"), "request: alarm-corrupt", "CORRUPT"),
 	)
 })

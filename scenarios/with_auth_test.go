@@ -38,8 +38,8 @@ var _ = Describe("quorum killed, authentication on", Label("etcd", "disaster:quo
 			expectReader(ctx, etcd.Member("m1"), users)
 		},
 		Entry("with root's certificate", Label("via:snapshot", "size:3"), (*drilltest.Cluster).Backup),
-		Entry("with root's certificate, etcd 3.5", Label("via:snapshot", "size:3", "version:3.5"), (*drilltest.Cluster).Backup),
-		Entry("with a copy of the database", Label("via:db", "size:3", "full"), (*drilltest.Cluster).CopyDB),
+		Entry("with root's certificate, etcd 3.5", Label("via:snapshot", "size:3", "version:3.5", "nightly"), (*drilltest.Cluster).Backup),
+		Entry("with a copy of the database", Label("via:db", "size:3", "nightly"), (*drilltest.Cluster).CopyDB),
 	)
 })
 

@@ -15,7 +15,7 @@ import (
 
 // Members were added to and removed from an etcd 3.5 cluster. etcd 3.5 does not persist all membership changes, so after an upgrade
 // removed members can reappear and voters can become learners again. A restore must take the membership from the plan alone.
-var _ = Describe("membership churn", Label("etcd", "disaster:all-killed-after-churn", "full"), func() {
+var _ = Describe("membership churn", Label("etcd", "disaster:all-killed-after-churn", "nightly"), func() {
 	DescribeTable("the restored cluster has exactly the planned members, all of them voters, and accepts a new member",
 		Label("issue:etcd#20967", "issue:etcd#13196", "issue:k3s#13485", "issue:etcd#19557", "issue:etcd#20793", "via:snapshot", "size:3"),
 		func(ctx SpecContext) {

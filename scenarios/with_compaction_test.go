@@ -57,15 +57,15 @@ var _ = Describe("quorum killed, compacting", Label("etcd", "disaster:quorum-kil
 			Expect(hashes(ctx, last, restored...)).To(HaveEach(history))
 			Expect(must(connect(etcd).Put(ctx, "first", "")).Header.Revision).To(Equal(last+1), "the tombstone's revision must not be reused")
 		},
-		Entry("etcd 3.7", ""),
-		Entry("etcd 3.6", Label("version:3.6", "full"), ""),
-		Entry("etcd 3.5", Label("version:3.5", "full"), "experimental-"),
+		Entry("etcd 3.7", Label("nightly"), ""),
+		Entry("etcd 3.6", Label("version:3.6", "nightly"), ""),
+		Entry("etcd 3.5", Label("version:3.5", "nightly"), "experimental-"),
 	)
 
 	// Current etcd releases keep a tombstone at the compaction revision (server/storage/mvcc/key_index.go, compact). Older releases dropped
 	// it, which left a database in which no record has the newest revision. Steps do not suffice to edit a backup of the workload's data.
 	It("the store keeps its revision when it is recorded only as the compaction revision",
-		Label("via:compacted-to-the-end", "issue:etcd#17780"), func(ctx SpecContext) {
+		Label("via:compacted-to-the-end", "issue:etcd#17780", "nightly"), func(ctx SpecContext) {
 			d := openDrill(ctx, drill.Spec{
 				Members: 3, Fault: "kill", Lose: faults.Quorum, Source: recovery.DBCopy, Backup: drill.After,
 			})

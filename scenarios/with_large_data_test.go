@@ -13,7 +13,7 @@ import (
 // Some etcd code paths, such as WAL rotation and Raft snapshots, run only with more data than a short drill writes.
 //
 // Steps do not suffice, because drilltest.Start has no heavy workload, and cannot skip a spec after a known crash of etcd.
-var _ = Describe("a large cluster", Label("etcd", "full", "disaster:large", "size:3"), func() {
+var _ = Describe("a large cluster", Label("etcd", "nightly", "disaster:large", "size:3"), func() {
 	DescribeTable("recovers with every acknowledged write",
 		func(ctx SpecContext, spec drill.Spec) {
 			spec.Members = 3

@@ -19,7 +19,7 @@ import (
 // Steps do not suffice, because they promote every learner that they start.
 var _ = Describe("all killed, including a learner", Label("etcd", "disaster:all-killed-learner"), func() {
 	It("a learner's snapshot restores every write, all restored members vote, and a new learner can join and be promoted",
-		Label("via:snapshot", "size:3", "issue:etcd#19557", "issue:etcd#20793"), func(ctx SpecContext) {
+		Label("via:snapshot", "size:3", "issue:etcd#19557", "issue:etcd#20793", "nightly"), func(ctx SpecContext) {
 			d := openDrill(ctx, drill.Spec{
 				Members: 2, Fault: "kill", Lose: faults.All, Source: recovery.SavedSnapshot, Backup: drill.Before,
 			})

@@ -12,7 +12,7 @@ import (
 // This scenario detects the promotion-forgotten defect in e2e/testdata/defects.patch.
 var _ = Describe("all killed, including a promoted learner", Label("etcd", "disaster:all-killed-promoted"), func() {
 	It("every member is a voter after the restart, and nothing is lost",
-		Label("via:restart", "size:3", "issue:etcd#19557", "full"), func(ctx SpecContext) {
+		Label("via:restart", "size:3", "issue:etcd#19557", "nightly"), func(ctx SpecContext) {
 			etcd := startCluster(ctx, 2)
 			etcd.StartWorkload()
 			etcd.Do("add: m3")      // as a learner, which is then promoted

@@ -25,13 +25,13 @@ var _ = Describe("all killed, separate WAL", Label("etcd", "disaster:all-killed-
 
 			Expect(etcd).To(HaveIntactKeyspace())
 		},
-		Entry("3 members", Label("via:snapshot", "size:3"), 3),
-		Entry("1 member of etcd 3.5", Label("via:snapshot", "size:1", "version:3.5"), 1),
+		Entry("3 members", Label("via:snapshot", "size:3", "nightly"), 3),
+		Entry("1 member of etcd 3.5", Label("via:snapshot", "size:1", "version:3.5", "nightly"), 1),
 	)
 
 	// Steps do not suffice for this spec, because they always start a member with the right flags.
 	It("a start without --wal-dir is refused, because etcd would create a new WAL as a member of the lost cluster",
-		Label("issue:etcd#9109", "via:forgotten-flag", "size:1"), func(ctx SpecContext) {
+		Label("issue:etcd#9109", "via:forgotten-flag", "size:1", "nightly"), func(ctx SpecContext) {
 			d, evidence := planSeparateWAL(ctx)
 
 			By("restoring the cluster")

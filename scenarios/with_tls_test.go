@@ -33,11 +33,12 @@ var _ = Describe("quorum killed, TLS", Label("etcd", "disaster:quorum-killed-tls
 			Expect(peerURLs(ctx, etcd.Member("m1"))).To(And(HaveLen(3), ConsistOf(oldURLs), HaveEach(HavePrefix("https://"))))
 		},
 		Entry("from a snapshot", Label("via:snapshot", "size:3", "short"), (*drilltest.Cluster).Backup),
-		Entry("from a db copy", Label("via:db", "size:3", "full"), (*drilltest.Cluster).CopyDB),
+		Entry("from a db copy", Label("via:db", "size:3", "nightly"), (*drilltest.Cluster).CopyDB),
 	)
 
 	// Steps do not suffice for this spec, because they give every member a valid certificate.
-	It("peers reject a member that is restored at a new address until its certificate lists that address", Label("via:new-address", "size:3"),
+	It("peers reject a member that is restored at a new address until its certificate lists that address",
+		Label("via:new-address", "size:3", "nightly"),
 		func(ctx SpecContext) {
 			d := openDrill(ctx, drill.Spec{
 				Members: 3, Fault: "kill", Lose: faults.Quorum, Source: recovery.SavedSnapshot, Backup: drill.After, TLS: true,

@@ -1,3 +1,5 @@
+//go:build soak
+
 package scenarios_test
 
 import (
@@ -31,7 +33,6 @@ import (
 type knownBug struct {
 	Issue string
 	Title string
-	Short bool // the bug reproduces quickly enough for the label track-record-short
 	// Broken is a release that has the bug.
 	Broken string
 	// Fixed is a minor version whose latest release has the fix. It is empty while the bug is open.
@@ -116,10 +117,7 @@ const fixedRuns = 5
 // reproducedBy declares the bug's two specs. If ETCD_DRILL_ETCD is set, it declares only the spec that expects no findings on that etcd.
 // Like Describe, it returns a value only so that it can be called at package level.
 func (b knownBug) reproducedBy(reproduce func(t *trial)) bool {
-	labels := Label("track-record", "issue:"+b.Issue)
-	if b.Short {
-		labels = append(labels, "track-record-short")
-	}
+	labels := Label("soak", "track-record", "issue:"+b.Issue)
 	return Describe(b.Issue, labels, func() {
 		customEtcd := os.Getenv("ETCD_DRILL_ETCD")
 		if customEtcd == "" {

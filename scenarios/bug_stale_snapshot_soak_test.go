@@ -1,3 +1,5 @@
+//go:build soak
+
 package scenarios_test
 
 import (
@@ -14,7 +16,7 @@ import (
 // This open bug has no upstream issue, so it is not a knownBug with a row in the track record table.
 //
 // Steps do not suffice, because the spec repeats its attempt until etcd fails.
-var _ = Describe("a follower after a Raft snapshot", Label("track-record", "issue:open#stale-snapshot", "version:3.7.5"), func() {
+var _ = Describe("a follower after a Raft snapshot", Label("soak", "track-record", "issue:open#stale-snapshot", "version:3.7.5"), func() {
 	It("cannot restart if it has saved an older one afterward, on etcd 3.7.5", func(ctx SpecContext) {
 		const tries = 50
 		bug := knownBug{Members: 3, Args: []string{"--snapshot-count=10", "--snapshot-catchup-entries=5"}}

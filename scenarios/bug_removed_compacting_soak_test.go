@@ -1,3 +1,5 @@
+//go:build soak
+
 package scenarios_test
 
 import (
@@ -16,7 +18,7 @@ import (
 // This open bug has no upstream issue, so it is not a knownBug with a row in the track record table.
 //
 // Steps do not suffice, because the spec repeats its attempt until etcd fails.
-var _ = Describe("a removed member", Label("track-record", "issue:open#removed-compacting", "version:3.7.5"), func() {
+var _ = Describe("a removed member", Label("soak", "track-record", "issue:open#removed-compacting", "version:3.7.5"), func() {
 	It("panics if clients are waiting for a physical compaction, on etcd 3.7.5", func(ctx SpecContext) {
 		const tries = 20
 		bug := knownBug{Members: 3, Args: []string{"--compaction-batch-limit=1", "--compaction-sleep-interval=1h"}}

@@ -1,3 +1,5 @@
+//go:build soak
+
 package scenarios_test
 
 import (
@@ -18,7 +20,7 @@ import (
 )
 
 var _ = knownBug{
-	Short: true, Issue: "etcd#15220", Title: "a progress notification overtakes events",
+	Issue: "etcd#15220", Title: "a progress notification overtakes events",
 	Broken: "3.5.7", Fixed: "3.5", Finding: drill.WatchOrder,
 	Tries: 5, // on a busy machine, the watch can catch up before the progress request arrives
 }.reproducedBy(func(t *trial) {
@@ -29,7 +31,7 @@ var _ = knownBug{
 })
 
 var _ = knownBug{
-	Short: true, Issue: "etcd#18089", Title: "a watch that starts at the compaction revision misses a delete at that revision",
+	Issue: "etcd#18089", Title: "a watch that starts at the compaction revision misses a delete at that revision",
 	Broken: "3.5.15", Fixed: "3.5", Finding: drill.WatchGap,
 }.reproducedBy(func(t *trial) {
 	t.put("k", "v")
@@ -55,7 +57,7 @@ func crashAfterCompaction(t *trial) (deleted int64) {
 }
 
 var _ = knownBug{
-	Short: true, Issue: "etcd#17780", Title: "the revision decreases after a crash during a compaction",
+	Issue: "etcd#17780", Title: "the revision decreases after a crash during a compaction",
 	Broken: "3.5.13", Fixed: "3.5", Finding: drill.Rewound, Tries: 10,
 	Args: []string{fmt.Sprintf("--compaction-batch-limit=%d", batchLimit)},
 }.reproducedBy(func(t *trial) {
@@ -64,7 +66,7 @@ var _ = knownBug{
 })
 
 var _ = knownBug{
-	Short: true, Issue: "etcd#19179", Title: "a watch misses the delete at the compaction revision after a crash",
+	Issue: "etcd#19179", Title: "a watch misses the delete at the compaction revision after a crash",
 	Broken: "3.5.17", Fixed: "3.5", Finding: drill.WatchGap, Tries: 10,
 	Args: []string{fmt.Sprintf("--compaction-batch-limit=%d", batchLimit)},
 }.reproducedBy(func(t *trial) {
@@ -74,7 +76,7 @@ var _ = knownBug{
 })
 
 var _ = knownBug{
-	Short: true, Issue: "etcd#22376", Title: "a value is lost and the server exits",
+	Issue: "etcd#22376", Title: "a value is lost and the server exits",
 	Broken: "3.7.4", Finding: drill.Ended,
 }.reproducedBy(func(t *trial) {
 	t.put("dir/a", "old")

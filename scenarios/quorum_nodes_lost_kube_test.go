@@ -1,3 +1,5 @@
+//go:build kube
+
 package scenarios_test
 
 import (

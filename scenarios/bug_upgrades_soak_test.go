@@ -1,3 +1,5 @@
+//go:build soak
+
 package scenarios_test
 
 import (
@@ -35,7 +37,9 @@ var _ = knownUpgradeBug{
 }.declare()
 
 // This open bug has no upstream issue, so it has no row in the track record table.
-var _ = Describe("a cluster that has grown on etcd 3.5.19", Label("track-record", "issue:open#lost-names", "version:3.5.19"), func() {
+var _ = Describe("a cluster that has grown on etcd 3.5.19", Label(
+	"soak", "track-record", "issue:open#lost-names", "version:3.5.19",
+), func() {
 	It("lists running members without their names on 3.6, even after an upgrade to 3.5.37", func(ctx SpecContext) {
 		verdict := knownUpgradeBug{Steps: grownAndReplacedTwice, Flags: sendsSnapshots}.try(ctx, "3.5.19", "3.5.37", "3.6.18")
 		Expect(verdict.Explanation).To(HaveField("Text", ContainSubstring("lost-names")))
@@ -61,7 +65,7 @@ func (b knownUpgradeBug) declare() bool {
 	if os.Getenv("ETCD_DRILL_ETCD") != "" {
 		return false
 	}
-	return Describe(b.Issue, Label("track-record", "issue:"+b.Issue), func() {
+	return Describe(b.Issue, Label("soak", "track-record", "issue:"+b.Issue), func() {
 		broken, labels := describePath(b.Broken)
 		It(b.Title+", and is found and named on etcd "+broken, labels, func(ctx SpecContext) {
 			verdict := b.try(ctx, b.Broken...)

@@ -1,3 +1,5 @@
+//go:build soak
+
 package scenarios_test
 
 import (
@@ -26,7 +28,7 @@ import (
 //
 // Steps do not suffice, because the spec repeats its attempt until etcd fails.
 var _ = Describe("a survivor that crashed while it received a Raft snapshot",
-	Label("track-record", "track-record-short", "issue:open#orphan-snapshot", "version:3.7.5"), func() {
+	Label("soak", "track-record", "issue:open#orphan-snapshot", "version:3.7.5"), func() {
 		// The fault only makes the disks faulty.
 		bug := knownBug{Members: 3, Fault: faults.LosePower(faults.All), Args: []string{"--snapshot-catchup-entries=10"}}
 

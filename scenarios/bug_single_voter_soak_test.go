@@ -1,3 +1,5 @@
+//go:build soak
+
 package scenarios_test
 
 import (
@@ -15,7 +17,7 @@ import (
 // This open bug has no upstream issue, so it is not a knownBug with a row in the track record table.
 //
 // Steps do not suffice, because the spec repeats its attempt until etcd fails.
-var _ = Describe("the last remaining voter", Label("track-record", "issue:open#single-voter", "version:3.7.5"), func() {
+var _ = Describe("the last remaining voter", Label("soak", "track-record", "issue:open#single-voter", "version:3.7.5"), func() {
 	It("serves a stale linearizable read after the leader is removed, on etcd 3.7.5", func(ctx SpecContext) {
 		const tries = 20
 		for attempt := range tries {

@@ -1,3 +1,5 @@
+//go:build soak
+
 package scenarios_test
 
 import (
@@ -16,7 +18,7 @@ import (
 // This open bug has no upstream issue, so it is not a knownBug with a row in the track record table.
 //
 // Steps do not suffice, because the spec repeats its attempt until etcd fails.
-var _ = Describe("a leader that resumes after a pause", Label("track-record", "issue:open#paused-leader", "version:3.7.4"), func() {
+var _ = Describe("a leader that resumes after a pause", Label("soak", "track-record", "issue:open#paused-leader", "version:3.7.4"), func() {
 	It("revokes leases that were just renewed, on etcd 3.7.4", func(ctx SpecContext) {
 		const tries = 20
 		for attempt := range tries {
