@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/sys/problem"
+	"github.com/etcd-drill/etcd-drill/internal/verdict"
 )
 
 // Earlier releases preferred the modification time to a timestamp in the name that was less than 14 hours older.
@@ -29,6 +31,21 @@ func TestKindOfEarlierRunsThatEndedEarly(t *testing.T) {
 	} {
 		if got := report.Completed(report.Report{Title: title}).Kind; got != want {
 			t.Errorf("%s: got %s, want %s", title, got, want)
+		}
+	}
+}
+
+func TestEarlierScenarioGetsItsPositions(t *testing.T) {
+	r := report.Report{Scenario: &report.Scenario{}}
+	r.Verdict.Claims = []verdict.Claim{{History: "history 2"}}
+	r.Verdict.Checks = []verdict.Result{{Subject: "m1 in history 3"}, {Subject: "m1"}}
+	if v := report.Completed(r).Verdict; v.Claims[0].HistoryNumber != 2 || v.Checks[0].HistoryNumber != 3 || v.Checks[1].HistoryNumber != 0 {
+		t.Errorf("got %+v and %+v, want the histories 2, 3 and none", v.Claims, v.Checks)
+	}
+	for step, want := range map[string]bool{"step 2 (kill: m1)": true, "after step 2 (kill: m1)": false, "before its first step": false} {
+		r.FailureParts = problem.Parts{Step: step}
+		if got := report.Completed(r).FailureParts.InStep; got != want {
+			t.Errorf("%s: got %t, want %t", step, got, want)
 		}
 	}
 }
