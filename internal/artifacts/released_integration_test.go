@@ -160,7 +160,7 @@ func expectRunOpens(t *testing.T, run string, want report.Result) {
 		t.Errorf("the title %q is not in:\n%.500s", result.Report.Title, document)
 	}
 	// The text and the page split the title of a backup check into a headline and details, and give the cluster's size as a number.
-	for _, part := range regexp.MustCompile("^backup |, |restored as |"+report.TitleOriginalSize).Split(result.Report.Title, -1) {
+	for _, part := range regexp.MustCompile("^backup |, |restored as |a cluster of its original size").Split(result.Report.Title, -1) {
 		for _, out := range []string{html.UnescapeString(page.String()), text.String()} {
 			if !strings.Contains(out, part) {
 				t.Errorf("%q of the title %q is not in:\n%.500s", part, result.Report.Title, out)

@@ -49,3 +49,41 @@ func TestEarlierScenarioGetsItsPositions(t *testing.T) {
 		}
 	}
 }
+
+func TestEarlierTitleGetsItsParts(t *testing.T) {
+	backup := &report.Backup{Given: "/b/a.db", RestorePoint: 7}
+	const file = "/b/a.db, age unknown, revision 7"
+	for _, c := range []struct {
+		r    report.Report
+		want report.TitleParts
+	}{
+		{
+			report.Report{Backup: backup, Title: "backup " + file + ", restore attempted as 3 members by r.sh on etcd 3.7, TLS"},
+			report.TitleParts{
+				Subject: "backup " + file, File: file, Action: report.ActionRestoreAttempted, Members: 3, Runbook: "r.sh",
+				Settings: " on etcd 3.7, TLS",
+			},
+		},
+		{
+			report.Report{Backup: backup, Title: "backup a, restored as b, restored as a cluster of its original size"},
+			report.TitleParts{Subject: "backup a, restored as b", Action: report.ActionRestored},
+		},
+		{
+			report.Report{Backup: backup, Title: "backup a.db, not compared"},
+			report.TitleParts{Subject: "backup a.db", Action: report.ActionNotCompared},
+		},
+		{
+			report.Report{Scenario: &report.Scenario{}, Title: "scenario with 3 steps (attempted, not completed)"},
+			report.TitleParts{Subject: "scenario with 3 steps", Unnamed: true, NotCompleted: true},
+		},
+		{
+			report.Report{Spec: report.Spec{Disaster: "all-wiped"}, Title: "all-wiped: all data is lost; recovered by r.sh"},
+			report.TitleParts{Subject: "all-wiped: all data is lost; recovered by r.sh", Disaster: "all data is lost"},
+		},
+		{report.Report{Title: "3 members, all killed"}, report.TitleParts{}},
+	} {
+		if got := report.Completed(c.r); got.TitleParts != c.want || got.Title != c.r.Title {
+			t.Errorf("%s: got %q with %#v, want %#v", c.r.Title, got.Title, got.TitleParts, c.want)
+		}
+	}
+}

@@ -17,7 +17,7 @@ func (c *backupCheck) Report(runErr error) report.Report {
 	if !c.fetchStarted {
 		return c.FinishReport(out, runErr)
 	}
-	out.Title = c.specAsFound().Title()
+	out = report.WithTitle(out, spec.TitleOf(c.specAsFound()))
 	out.APIServer = c.apiServer
 	out.Digests = c.digests
 	out.Backup = c.backupReport(out.Spec.BumpRevision)
@@ -34,7 +34,7 @@ func (c *backupCheck) Report(runErr error) report.Report {
 	}
 	out.Phases = append(d.Events().Durations(artifacts.BackupPhases()), out.Phases...)
 	if b := d.Spec().UserBackup; b.Living == nil && b.Input == nil && out.Backup.RestorePoint != 0 {
-		out.Title = spec.FileTitle(c.specAsFound(), report.DescribeFile(out))
+		out = report.WithTitle(out, spec.FileTitle(c.specAsFound(), report.DescribeFile(out)))
 		report.TellAge(&out, d.Opts().Goals.RPO != nil)
 	}
 	return c.FinishReport(out, runErr)
