@@ -40,7 +40,8 @@ func describeMachine() (string, error) {
 // formatTables returns the table of restore times and the table of the check's cost. Each row shows its run with the median duration, so
 // that the phases add up. Rows without runs are left out.
 func formatTables(rows []row) string {
-	restore := header("Backup", "Members", "Check the backup", "Restore", "Start and elect", "First read and write", "Total (RTO)")
+	var restore strings.Builder
+	restore.WriteString(header("Backup", "Members", "Check the backup", "Restore", "Start and elect", "First read and write", "Total (RTO)"))
 	cost := header("Backup", "Keys", "Members", "Duration", "etcd-drill memory", "etcd memory", "Peak disk", "Run directory", "Runs")
 	for _, r := range rows {
 		if len(r.runs) == 0 {
@@ -50,16 +51,16 @@ func formatTables(rows []row) string {
 		m := sorted[len(sorted)/2]
 		size := formatSize(r.sizeBytes)
 		members := strconv.Itoa(r.members)
-		restore += line(size, members,
+		restore.WriteString(line(size, members,
 			seconds(sumOf(m.rto, report.PartFetch, report.PartCheck)),
 			seconds(sumOf(m.rto, report.PartRestore)),
 			seconds(sumOf(m.rto, report.PartStart, report.PartElect)),
 			seconds(sumOf(m.rto, report.PartFirstRead, report.PartFirstWrite)),
-			seconds(m.rto.Total))
+			seconds(m.rto.Total)))
 		cost += line(size, humanize.Comma(m.keys), members, seconds(m.elapsed), megabytes(m.peak.ownMemory), megabytes(m.peak.etcdMemory),
 			megabytes(m.peak.disk), megabytes(m.runBytes), strconv.Itoa(len(r.runs)))
 	}
-	return "Restore time by phase:\n\n" + restore + "\nCost of `etcd-drill check`:\n\n" + cost
+	return "Restore time by phase:\n\n" + restore.String() + "\nCost of `etcd-drill check`:\n\n" + cost
 }
 
 // sumOf returns the total duration of the named parts.

@@ -16,6 +16,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/act/backuptool"
 	"github.com/etcd-drill/etcd-drill/internal/evidence"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
 // wrapper runs an embedded tool. It first runs the file "defect" next to its working directory, if there is one.
@@ -56,7 +57,7 @@ func TestEachTrialFailsOnlyForABrokenTool(t *testing.T) {
 	for _, name := range backuptool.TrialNames() {
 		for _, defect := range append([]string{""}, defects()[name]...) {
 			got, err := runnerWith(t, m, defect).Try(t.Context(), name, harness.Prepared{Version: "3.7.0"}, source)
-			if isBroken := defect != ""; err != nil || got.Fails() != isBroken || got.Kept == isBroken {
+			if isBroken := defect != ""; err != nil || verify.TrialFails(got) != isBroken || got.Kept == isBroken {
 				t.Errorf("%s with the defect %q: got %+v and the error %v", name, defect, got, err)
 			}
 		}

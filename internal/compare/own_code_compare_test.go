@@ -102,11 +102,9 @@ func laterWrites() []string { return []string{"a=2", "d=1 e=1", "a=3", "b"} }
 // resultFor returns the comparison of a restore that took 3 seconds with a backup at revision 5.
 func resultFor(restored *store) OwnResult {
 	return OwnResult{
-		OldCluster: OldCluster{
-			Before: newStore().database(),
-			After:  newStore().database(),
-			Last:   newStore().do(laterWrites()...).database(),
-		},
+		Before:   newStore().database(),
+		After:    newStore().database(),
+		Last:     newStore().do(laterWrites()...).database(),
 		Restored: restored.database(),
 		Backup:   Backup{Name: "a", From: 5, To: 5},
 		Took:     3 * time.Second,

@@ -31,9 +31,12 @@ func ReadKeys(ctx context.Context, client clientv3.KV, prefix string) (kubediff.
 		}
 		for _, kv := range page.Kvs {
 			meta, err := kubediff.ReadMeta(kv.Value)
-			key := kubediff.Key{Path: strings.TrimPrefix(string(kv.Key), root), Revision: kv.ModRevision}
-			key.Meta = meta
-			key.UnknownEncoding = err != nil
+			key := kubediff.Key{
+				Path:            strings.TrimPrefix(string(kv.Key), root),
+				Revision:        kv.ModRevision,
+				Meta:            meta,
+				UnknownEncoding: err != nil,
+			}
 			keyspace.Keys = append(keyspace.Keys, key)
 		}
 	}

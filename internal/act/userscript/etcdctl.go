@@ -16,18 +16,18 @@ import (
 // real etcdctl exits if a flag's variable is also set (pkg/flags/flag.go, verifyEnv), so a wrapper in a new subdirectory of parent unsets
 // the variable first. If no conflict is possible, the environment is returned unchanged.
 func WrapEtcdctl(env []string, parent string) ([]string, error) {
-	var rules string
+	var rules strings.Builder
 	for _, flag := range []string{"cacert", "cert", "key"} {
-		rules += unsetRule(env, flag, "")
+		rules.WriteString(unsetRule(env, flag, ""))
 	}
 	// A script that contacts a different cluster must not pass, so this flag has to specify one of the members.
 	for url := range strings.SplitSeq(valueIn(env, "ETCDCTL_ENDPOINTS"), ",") {
-		rules += unsetRule(env, "endpoints", url)
+		rules.WriteString(unsetRule(env, "endpoints", url))
 	}
 	path := valueIn(env, "PATH")
 	etcdctl := findEtcdctl(path)
 	_, shellErr := os.Stat("/bin/sh")
-	if rules == "" || etcdctl == "" || shellErr != nil || strings.ContainsRune(parent, os.PathListSeparator) {
+	if rules.String() == "" || etcdctl == "" || shellErr != nil || strings.ContainsRune(parent, os.PathListSeparator) {
 		return env, nil //nolint:nilerr // without a shell, the real etcdctl is the best there is
 	}
 	dir, err := os.MkdirTemp(parent, "etcdctl-")
@@ -36,7 +36,7 @@ func WrapEtcdctl(env []string, parent string) ([]string, error) {
 	}
 	const everyone = 0o755 // a runbook may change to a different user, and the wrapper has no secrets
 	wrapper := filepath.Join(dir, "etcdctl")
-	script := "#!/bin/sh\n" + rules + "exec " + shell.Quote(etcdctl) + " \"$@\"\n"
+	script := "#!/bin/sh\n" + rules.String() + "exec " + shell.Quote(etcdctl) + " \"$@\"\n"
 	err = errors.Join(os.WriteFile(wrapper, []byte(script), 0o600), os.Chmod(wrapper, everyone), os.Chmod(dir, everyone))
 	if err != nil {
 		return nil, fmt.Errorf("provide etcdctl: %w", err)

@@ -127,19 +127,20 @@ func (c simpleCommand) withoutFetch() simpleCommand {
 		return c
 	}
 	end := start
-	arguments := " "
+	var arguments strings.Builder
+	arguments.WriteString(" ")
 	for ; end < len(c.words) && c.words[end].text != ">"; end++ {
-		arguments += c.words[end].text + " "
+		arguments.WriteString(c.words[end].text + " ")
 	}
 	switch tool := c.words[start].text; {
-	case isProgram(tool, "scp", "rsync"), !isProgram(tool, "ssh") && strings.Contains(arguments, " cp "):
+	case isProgram(tool, "scp", "rsync"), !isProgram(tool, "ssh") && strings.Contains(arguments.String(), " cp "):
 		for end--; end > start && (strings.HasPrefix(c.words[end].text, "-") || c.words[end].text == "2"); { // a flag, or 2>
 			end--
 		}
-		if isUpload := strings.Contains(c.words[end].text, ":"); isUpload || !strings.ContainsAny(arguments, ":$") {
+		if isUpload := strings.Contains(c.words[end].text, ":"); isUpload || !strings.ContainsAny(arguments.String(), ":$") {
 			return c
 		}
-	case strings.Contains(arguments, " snapshot save "), c.captured && readsFiles.MatchString(arguments):
+	case strings.Contains(arguments.String(), " snapshot save "), c.captured && readsFiles.MatchString(arguments.String()):
 	default:
 		return c
 	}

@@ -100,14 +100,15 @@ func (s Solution) survived(m Member) bool { return slices.Contains(s.Outage.Surv
 
 // replay returns the commands that stop the survivors and save their data, including the writes that are only in their WALs.
 func (s Solution) replay(file string) (commands []string) {
-	replay := s.Program + " replay"
+	var replay strings.Builder
+	replay.WriteString(s.Program + " replay")
 	for _, m := range s.Handover.Members {
 		if s.survived(m) {
 			commands = append(commands, fmt.Sprintf("kill %d; while kill -0 %[1]d 2>/dev/null; do sleep 0.1; done", m.PID))
-			replay += " " + shell.Path(m.DataDir)
+			replay.WriteString(" " + shell.Path(m.DataDir))
 		}
 	}
-	return append(commands, replay+` --etcd "$bin" --include-uncommitted --save `+shell.Path(file))
+	return append(commands, replay.String()+` --etcd "$bin" --include-uncommitted --save `+shell.Path(file))
 }
 
 // restore returns the commands that restore every member with one plan. The members are unrelated to any etcd that this host runs.

@@ -127,7 +127,9 @@ func (r *replay) try(ctx context.Context, p plan, witnesses []*base, lists bool)
 	for {
 		a := applier{
 			replay:    r,
-			attempt:   attempt{plan: p, position: p.base.position, final: p.cluster.clone()},
+			plan:      p,
+			position:  p.base.position,
+			final:     p.cluster.clone(),
 			steps:     steps,
 			witnesses: witnessesFor(p.base, witnesses),
 			lists:     lists,

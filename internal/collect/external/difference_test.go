@@ -30,36 +30,31 @@ func TestKeyspaceDiff(t *testing.T) {
 		running ledger.Stream[ledger.KeyValue]
 		want    keyspaceDiff
 	}{
-		"no changes": {backup, keyspaceDiff{Difference: report.Difference{Revision: 6}}},
+		"no changes": {backup, keyspaceDiff{Revision: 6}},
 		"new, changed and deleted keys": {
 			stream(written("/b", 3, 9), written("/c", 8, 8), written(pod, 4, 10), written(secret, 11, 11)),
-			keyspaceDiff{Difference: report.Difference{
-				Revision: 11, Changes: report.Changes{New: 2, Changed: 2, Deleted: 2}, Keys: []ledger.Key{"/a", "/z", "/b", pod, "/c"},
-				Resources: map[string]report.Changes{"pods": {Changed: 1}, "secrets": {New: 1}},
-			}},
+			keyspaceDiff{
+				Revision: 11, New: 2, Changed: 2, Deleted: 2, Keys: []ledger.Key{"/a", "/z", "/b", pod, "/c"},
+				Resources: map[string]report.Changes{"pods": {Changed: 1}, "secrets": {New: 1}}},
 		},
 		"different history": {
 			stream(written("/a", 2, 2), written("/b", 4, 4), written(pod, 4, 5), written("/z", 6, 6)),
-			keyspaceDiff{Difference: report.Difference{
-				Other: true, Revision: 6, Changes: report.Changes{Changed: 1}, Keys: []ledger.Key{"/b"},
-			}},
+			keyspaceDiff{
+				Other: true, Revision: 6, Changed: 1, Keys: []ledger.Key{"/b"}},
 		},
 		"later version with a different create revision": {
 			stream(written("/a", 2, 2), written("/b", 4, 8), written(pod, 4, 5), written("/z", 6, 6)),
-			keyspaceDiff{Difference: report.Difference{
-				Other: true, Revision: 8, Changes: report.Changes{Changed: 1}, Keys: []ledger.Key{"/b"},
-			}},
+			keyspaceDiff{
+				Other: true, Revision: 8, Changed: 1, Keys: []ledger.Key{"/b"}},
 		},
 		"old key missing from the backup": {
 			stream(written("/a", 2, 2), written("/b", 3, 3), written("/c", 5, 8), written(pod, 4, 5), written("/z", 6, 6)),
-			keyspaceDiff{Difference: report.Difference{
-				Other: true, Revision: 8, Changes: report.Changes{New: 1}, Keys: []ledger.Key{"/c"},
-			}},
+			keyspaceDiff{
+				Other: true, Revision: 8, New: 1, Keys: []ledger.Key{"/c"}},
 		},
-		"all keys deleted": {stream(), keyspaceDiff{Difference: report.Difference{
-			Changes: report.Changes{Deleted: 4}, Keys: []ledger.Key{"/a", "/b", pod, "/z"},
-			Resources: map[string]report.Changes{"pods": {Deleted: 1}},
-		}}},
+		"all keys deleted": {stream(), keyspaceDiff{
+			Deleted: 4, Keys: []ledger.Key{"/a", "/b", pod, "/z"},
+			Resources: map[string]report.Changes{"pods": {Deleted: 1}}}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got := keyspaceDiff{restorePoint: 6, prefixes: kubernetesPrefixes(nil)}

@@ -110,7 +110,7 @@ func (d *Dir) newRecord(kind Kind, request Request) record {
 	now := time.Now().UTC()
 	id := now.Format("20060102T150405Z") + "-" + strings.ToLower(rand.Text()[:4])
 	return record{
-		Job:         Job{Kind: kind, Phase: Staged, Plan: request.Plan, Meta: maps.Clone(request.Meta), Time: now},
+		Kind: kind, Phase: Staged, Plan: request.Plan, Meta: maps.Clone(request.Meta), Time: now,
 		SeparateWAL: d.separateWAL,
 		WALDir:      d.wal,
 		WasGuarded:  len(d.guards()) > 0,

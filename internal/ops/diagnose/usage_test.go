@@ -14,9 +14,9 @@ func TestUsageNotes(t *testing.T) {
 		"another host, from a member": {host: &Host{}, steps: []Step{{On: "a"}}},
 		"another host, from anywhere": {steps: []Step{{On: "a"}}, want: 1},
 	} {
-		subject := cluster{members: members{{Name: "a"}}}
-		subject.Lost = c.lost
-		subject.Host = c.host
+		subject := cluster{members: members{{Name: "a"}},
+			Lost: c.lost,
+			Host: c.host}
 		if got := subject.usageNotes(c.steps); len(got) != c.want {
 			t.Errorf("%s: got %q, want %d notes", name, got, c.want)
 		}

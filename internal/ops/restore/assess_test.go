@@ -28,10 +28,10 @@ func newSituation(t *testing.T) situation {
 
 // see adds a running member that serves clients but has no quorum. Its member list is the plan's.
 func (s *situation) see(name string, l lineage) *sighting {
-	m := sighting{lineage: l}
-	m.Cluster = identity.ClusterID(l + 1)
-	m.PeerURL = "http://" + name + ":2380"
-	m.ClientURL = "http://" + name + ":2379"
+	m := sighting{lineage: l,
+		Cluster:   identity.ClusterID(l + 1),
+		PeerURL:   "http://" + name + ":2380",
+		ClientURL: "http://" + name + ":2379"}
 	for _, planned := range s.members {
 		m.List = append(m.List, probe.Listed{ID: uint64(planned.id(s.plan)), Name: planned.Name, PeerURLs: planned.PeerURLs})
 	}
@@ -142,7 +142,7 @@ func TestPlanExceedsEveryRevisionSeen(t *testing.T) {
 		"local data": func(s *situation) { s.local.live.RestorePoint = high },
 		"kept data":  func(s *situation) { s.record(datadir.Restore, recovery.Source{RestorePoint: high}) },
 		"earlier plan": func(s *situation) {
-			s.local.jobs = []job{{Job: datadir.Job{Kind: datadir.Restore}, plan: Plan{revision: high}}}
+			s.local.jobs = []job{{Kind: datadir.Restore, plan: Plan{revision: high}}}
 		},
 		"old member":    func(s *situation) { s.see("b", oldCluster).Revision = high },
 		"other cluster": func(s *situation) { s.see("b", otherCluster).Revision = high },
