@@ -37,10 +37,11 @@ func TestKindOfEarlierRunsThatEndedEarly(t *testing.T) {
 
 func TestEarlierScenarioGetsItsPositions(t *testing.T) {
 	r := report.Report{Scenario: &report.Scenario{}}
-	r.Verdict.Claims = []verdict.Claim{{History: "history 2"}}
-	r.Verdict.Checks = []verdict.Result{{Subject: "m1 in history 3"}, {Subject: "m1"}}
-	if v := report.Completed(r).Verdict; v.Claims[0].HistoryNumber != 2 || v.Checks[0].HistoryNumber != 3 || v.Checks[1].HistoryNumber != 0 {
-		t.Errorf("got %+v and %+v, want the histories 2, 3 and none", v.Claims, v.Checks)
+	for label, want := range map[string]int{"history 2": 2, "m1 in history 3": 3, "m1": 0} {
+		ofResult, ofClaim := report.HistoryOfResult(verdict.Result{Subject: label}), report.HistoryOfClaim(verdict.Claim{History: label})
+		if ofResult != want || ofClaim != want {
+			t.Errorf("%s: got the histories %d and %d, want %d", label, ofResult, ofClaim, want)
+		}
 	}
 	for step, want := range map[string]bool{"step 2 (kill: m1)": true, "after step 2 (kill: m1)": false, "before its first step": false} {
 		r.FailureParts = problem.Parts{Step: step}
