@@ -9,6 +9,9 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verdict"
 )
 
+// DefaultValueBytes is the size of the values in a generated backup, unless the user specifies it.
+const DefaultValueBytes = 1024
+
 // Benchmark is the result of the bench command. The statistics are derived from the samples by package benchmark.
 type Benchmark struct {
 	SchemaVersion int               `json:"schemaVersion"`
@@ -147,13 +150,20 @@ type Estimate struct {
 	Fixed       time.Duration        `json:"fixedNanoseconds"`
 	PerGiB      time.Duration        `json:"perGiBNanoseconds"`
 	Interval    Range[time.Duration] `json:"perGiBIntervalNanoseconds"`
-	// ValidBytes is the size up to which the estimate applies.
+	// ValidBytes is the size up to which the time is expected to grow linearly.
 	ValidBytes int64 `json:"validBytes"`
-	// LargestBytes is the largest database that meets the RTO, up to ValidBytes. It is nil without an RTO.
+	// MeasuredBytes is the largest size to which the line was fitted.
+	MeasuredBytes int64 `json:"measuredBytes,omitempty"`
+	// LargestBytes is the largest database that meets the RTO, up to Reach. It is nil without an RTO, for an incomplete benchmark, and if
+	// a measured size up to it has missed the RTO.
 	LargestBytes *int64 `json:"largestBytes,omitempty"`
 	// LargestInterval is LargestBytes for the two ends of Interval. It is nil if LargestBytes is below the smallest measured size.
 	LargestInterval *Range[int64] `json:"largestBytesInterval,omitempty"`
 }
+
+// Reach returns the size up to which the estimate may show that a target is met. Farther out, the error of extrapolating can far exceed
+// the confidence interval; see docs/developers/benchmarks.md.
+func (e Estimate) Reach() int64 { return min(2*e.MeasuredBytes, e.ValidBytes) }
 
 // MarshalJSON implements json.Marshaler. Arrays are empty instead of null, and the result is added.
 func (b Benchmark) MarshalJSON() ([]byte, error) {
