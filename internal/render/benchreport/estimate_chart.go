@@ -3,6 +3,7 @@ package benchreport
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/internal/sys/human"
@@ -75,7 +76,8 @@ func (b Benchmark) estimateChart() timeChart {
 	}
 	unmeasured := slices.DeleteFunc(milestones(), func(m milestone) bool { return !b.needsMeasurement(m) })
 	if len(unmeasured) > 0 {
-		chart.Caption += " To measure the marked sizes, run " + b.measureCommand(mapSlice(unmeasured, milestone.size)...) + "."
+		chart.Caption += " To measure the marked sizes, repeat the benchmark with `--sizes " +
+			strings.Join(mapSlice(unmeasured, milestone.size), ",") + "`."
 	}
 	return chart
 }

@@ -116,7 +116,7 @@ func TestThePictureStandsAlone(t *testing.T) {
 	g.Expect(WriteSVG(&svg, estimated())).To(Succeed())
 	for _, want := range []string{
 		"linux/arm64, 4 CPUs", "unreliable times", "too few samples", "RTO 1m", `class="band"`, "2 GiB: about 21s", "8 GiB: at least 73s",
-		"etcd-drill bench --sizes 2GiB,8GiB",
+		"--sizes 2GiB,8GiB",
 	} {
 		g.Expect(svg.String()).To(ContainSubstring(want))
 	}
