@@ -94,11 +94,12 @@ func lossUnknown(r Report) string {
 }
 
 // ledgerCompared reports whether the recovered data was compared with the ledger. If a runbook compacted all revisions, the keys are
-// compared instead of the revisions.
+// compared instead of the revisions. An application has no ledger, so its last revision is compared.
 func (r Report) ledgerCompared() bool {
 	v := r.Verdict
 	comparedKeysOnly := r.Runbook != nil && r.Runbook.CompactedTo > 0 && v.Compared.Members > 0
-	return v.Compared.Revisions > 0 || v.Loss.Writes > 0 || comparedKeysOnly
+	countedRevisions := v.Witness == verdict.ByApplication && v.Compared.Members > 0
+	return v.Compared.Revisions > 0 || v.Loss.Writes > 0 || comparedKeysOnly || countedRevisions
 }
 
 // HasStarted reports whether the drill started. A drill that failed before it was assigned a run ID did not.
