@@ -186,7 +186,7 @@ func TestAFailedSpecPointsAtItsLineAndKeepsItsReport(t *testing.T) {
 func TestASkipExcusesOnlyItsOwnSpec(t *testing.T) {
 	startUserSuite(t, "is skipped before its restore").end(0)
 	s := startUserSuite(t, "an ordered container.*")
-	s.end(1)
+	s.g.Expect(s.end(1)).NotTo(gomega.ContainSubstring("ABORTED"))
 	s.g.Expect(s.failure().Message).To(gomega.ContainSubstring("the final verification: NO VERDICT"))
 	s.g.Expect(s.failure().Location.FileName).To(gomega.HaveSuffix("ginkgo_integration_test.go"))
 }

@@ -2,6 +2,7 @@ package drilltest
 
 import (
 	"context"
+	"fmt"
 	"reflect"
 	"slices"
 	"sync"
@@ -22,20 +23,6 @@ func suiteOf(ctx context.Context) reflect.Value {
 	return field(reflect.ValueOf(nodeContext(ctx)), "suite")
 }
 
-// abortSuite makes the same call as ginkgo.AbortSuite. If a version of Ginkgo prevents that, it crashes the test binary rather than let the
-// suite pass.
-func abortSuite(ctx context.Context, reason string) {
-	defer func() {
-		if recover() != nil {
-			go panic(reason) // Ginkgo would recover a panic of this goroutine
-			select {}
-		}
-	}()
-	suite := suiteOf(ctx)
-	location := field(suite, "currentNode").FieldByName("CodeLocation")
-	field(suite, "failer").MethodByName("AbortSuite").Call([]reflect.Value{reflect.ValueOf(reason), location})
-}
-
 // hasSpecFailedSince reports whether an attempt of a finished spec has failed since the given time.
 func hasSpecFailedSince(ctx context.Context, since time.Time) bool {
 	suite := suiteOf(ctx).Interface().(interface{ GetPreviewReport() types.Report })
@@ -44,12 +31,20 @@ func hasSpecFailedSince(ctx context.Context, since time.Time) bool {
 	})
 }
 
-// postponeLastCleanup makes the cleanup function that was registered last run after the suite.
-func postponeLastCleanup(ctx context.Context) {
+// repeatAfterSuite makes the running cleanup function run again after the suite. If a version of Ginkgo prevents that, it crashes the test
+// binary rather than let the suite pass.
+func repeatAfterSuite(ctx context.Context) {
+	defer func() {
+		if cause := recover(); cause != nil {
+			go panic(fmt.Sprint("a cluster has failed, and this Ginkgo cannot be made to fail the suite: ", cause)) // Ginkgo cannot recover it
+			select {}
+		}
+	}()
 	suite := suiteOf(ctx)
 	lock := field(suite, "selectiveLock").Interface().(sync.Locker)
 	lock.Lock()
 	defer lock.Unlock()
 	nodes := field(suite, "cleanupNodes")
+	nodes.Set(reflect.Append(nodes, field(suite, "currentNode")))
 	nodes.Index(nodes.Len() - 1).FieldByName("NodeType").Set(reflect.ValueOf(types.NodeTypeCleanupAfterSuite))
 }

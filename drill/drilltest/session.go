@@ -53,13 +53,13 @@ type session struct {
 	abandoned    atomic.Bool           // the cleanup is waiting for a call that the test has left behind
 	failure      atomic.Pointer[error] // the last error that has failed the test, perhaps in an earlier spec
 	keepsDir     atomic.Bool           // an earlier spec or attempt has failed while the drill was open
-	isReleased   atomic.Bool
-	writesReport bool // the drill has started, and will write a report
+	writesReport bool                  // the drill has started, and will write a report
 
-	busy       sync.Mutex                          // held during a call and during the cleanup; guards the following fields
-	conclude   func(context.Context, ending) error // closes the drill; nil until it is open
-	endMessage string                              // the result of end
-	releases   []func()                            // release what the drill has used, in reverse order
+	busy         sync.Mutex                          // held during a call and during the cleanup; guards the following fields
+	conclude     func(context.Context, ending) error // closes the drill; nil until it is open
+	endMessage   string                              // the result of end
+	suiteFailure error                               // see keepFailure
+	releases     []func()                            // release what the drill has used, in reverse order
 }
 
 // newSession returns a session that is cleaned up when the test ends.
@@ -159,7 +159,6 @@ func (s *session) release() {
 	for _, release := range slices.Backward(s.releases) {
 		release()
 	}
-	s.isReleased.Store(true)
 	isExplained := s.failure.Load() != nil
 	err := s.dir.close(isExplained || s.keepsDir.Load() || s.t.Failed())
 	if s.dir.exists() {
