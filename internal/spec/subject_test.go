@@ -1,6 +1,9 @@
 package spec
 
-import "testing"
+import (
+	"runtime/debug"
+	"testing"
+)
 
 func TestEtcdIsUnderTestOnlyOnRequest(t *testing.T) {
 	for name, c := range map[string]struct {
@@ -20,6 +23,25 @@ func TestEtcdIsUnderTestOnlyOnRequest(t *testing.T) {
 		s := DefaultSpec()
 		c.change(&s)
 		if got := TestsEtcd(s); got != c.want {
+			t.Errorf("%s: got %t, want %t", name, got, c.want)
+		}
+	}
+}
+
+func TestAForkOfEtcdIsUnderTest(t *testing.T) {
+	const server = "go.etcd.io/etcd/server/v3"
+	for name, c := range map[string]struct {
+		module debug.Module
+		want   bool
+	}{
+		"release":         {debug.Module{Path: server, Version: "v3.7.5"}, false},
+		"pinned release":  {debug.Module{Path: server, Version: "v3.7.5", Replace: &debug.Module{Path: server, Version: "v3.7.5"}}, false},
+		"fork":            {debug.Module{Path: server, Version: "v3.7.5", Replace: &debug.Module{Path: "a.test/b", Version: "v3.7.5"}}, true},
+		"directory":       {debug.Module{Path: "go.etcd.io/bbolt", Version: "v1.5.1", Replace: &debug.Module{Path: "../bbolt"}}, true},
+		"workspace":       {debug.Module{Path: server, Version: "(devel)"}, true},
+		"another library": {debug.Module{Path: "google.golang.org/grpc", Version: "v1.0.0", Replace: &debug.Module{Path: "../grpc"}}, false},
+	} {
+		if got := replacesEtcd(&debug.BuildInfo{Deps: []*debug.Module{&c.module}}); got != c.want {
 			t.Errorf("%s: got %t, want %t", name, got, c.want)
 		}
 	}
