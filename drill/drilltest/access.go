@@ -7,12 +7,16 @@ import (
 )
 
 // Member returns a member of the current cluster, such as "m1", so that a test can read its ID, its log or its files, or connect to it
-// directly. A restore or a replacement creates new members, so call Member again afterward.
+// directly. A restore or a replacement creates new members, so call Member again afterward. It also works after a step has failed.
 //
 // Stop and start members only with steps. A member that exits for any other reason fails the scenario.
 func (c *Cluster) Member(name string) (member *harness.Member) {
 	c.t.Helper()
-	c.step("Member", func(context.Context) (err error) {
+	call := c.step
+	if c.failure != nil && !c.isCleanedUp { // the members are still there
+		call = c.query
+	}
+	call("Member", func(context.Context) (err error) {
 		member, err = c.cluster.Member(name)
 		return err
 	})

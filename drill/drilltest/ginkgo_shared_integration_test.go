@@ -3,11 +3,15 @@
 package drilltest_test
 
 import (
+	"context"
+	"fmt"
+	"path/filepath"
 	"slices"
 	"testing"
 
 	"github.com/onsi/ginkgo/v2"
 	"github.com/onsi/gomega"
+	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-drill/etcd-drill/drill"
 	"github.com/etcd-drill/etcd-drill/drill/drilltest"
@@ -48,6 +52,36 @@ func describeSharedClusters(spec drill.Spec) {
 			ginkgo.It("ends", func() {})
 		})
 	})
+	lossy("blamed", func() { ginkgo.It("ends", func() { ginkgo.Fail("for its own reason") }) })
+	ginkgo.Describe("lossy alone", func() {
+		ginkgo.It("is skipped", func(ctx ginkgo.SpecContext) {
+			start(ctx)
+			etcd.UseBackup(func(context.Context, clientv3.Config, string) error { return nil }) // no step tests it
+			ginkgo.Skip("only at night")
+		})
+	})
+	ginkgo.Describe("an outer AfterEach", func() {
+		ginkgo.AfterEach(func() { etcd.Member("m1") })
+		ginkgo.Describe("around a container", ginkgo.Ordered, func() {
+			ginkgo.BeforeAll(start)
+			ginkgo.It("ends", func() {})
+		})
+	})
+	ginkgo.It("hangs in its own function", func(ctx ginkgo.SpecContext) {
+		timed, expire := context.WithCancel(ctx)
+		defer expire()
+		etcd = drilltest.Start(drilltest.WithContext(timed, ginkgo.GinkgoTB()), spec)
+		ginkgo.DeferOnFailure(func(ctx context.Context) {
+			_, err := etcd.Member("m1").Health(ctx)
+			fmt.Println("the member's error:", err)
+		})
+		etcd.UseBackup(func(ctx context.Context, _ clientv3.Config, _ string) error {
+			expire()
+			<-ctx.Done()
+			return ctx.Err()
+		})
+		etcd.Backup()
+	})
 	ginkgo.Describe("lossy once", func() {
 		ginkgo.BeforeEach(ginkgo.OncePerOrdered, start)
 		ginkgo.Describe("per container", ginkgo.Ordered, func() { ginkgo.It("loses its data", loseData) })
@@ -80,6 +114,19 @@ func describeSharedClusters(spec drill.Spec) {
 func TestNoRetryOrSkipHidesAFailedCluster(t *testing.T) {
 	t.Parallel()
 	testLossySuites(t, "cleanup", "nested")
+}
+
+func TestARerunOfTheFailuresRepeatsASharedClustersSpecs(t *testing.T) {
+	t.Parallel()
+	testRerun(t, "cleanup")
+}
+
+// testRerun requires that --focus-failures selects every spec of the named container.
+func testRerun(t *testing.T, name string) {
+	first := startUserSuite(t, "lossy "+name+" .*")
+	first.end(1)
+	rerun := startUserSuite(t, "lossy "+name+" .*", "-ginkgo.dry-run", "-ginkgo.focus-failures="+filepath.Join(first.output, "report.json"))
+	rerun.g.Expect(rerun.end(0)).To(gomega.ContainSubstring("Ran 2 of"))
 }
 
 // testLossySuites requires that each named container fails its suite, although Ginkgo retries failed specs.

@@ -22,7 +22,6 @@ func TestAWriteOfAReservedKeyIsNamedAsTheLikelyCause(t *testing.T) {
 	gomega.NewWithT(t).Expect(etcd.Report().Verdict).To(matchers.BeDamaged(matchers.WithFinding(verdict.Phantom, "/w00/canary")))
 }
 
-// This is the example in docs/ginkgo.md.
 func TestTheLongestGapMeasuresAFailover(t *testing.T) {
 	etcd := drilltest.Start(t, smallSpec(t))
 	etcd.StartWorkload()

@@ -27,13 +27,22 @@ type Workflow interface {
 
 // Execute runs the workflow, unless opening the drill failed with err. It then closes the drill and writes the report.
 func (d *Drill) Execute(ctx context.Context, w Workflow, err error) (report.Report, error) {
+	return d.CloseAndReport(ctx, w, d.RunAndJudge(ctx, w, err))
+}
+
+// RunAndJudge is the first part of Execute. The members keep running.
+func (d *Drill) RunAndJudge(ctx context.Context, w Workflow, err error) error {
 	canceledAt := recordCancelTime(ctx)
 	if err == nil {
 		err = w.Run(ctx)
 	}
 	err = d.logCancellation(canceledAt(), err)
 	err = w.ExplainHang(ctx, err, exitcause.ExplainLimit(w.Judge(ctx, err)))
-	err = errors.Join(err, w.RecordSupplements(w.Report(err)))
+	return errors.Join(err, w.RecordSupplements(w.Report(err)))
+}
+
+// CloseAndReport is the second part of Execute. err is the result of RunAndJudge.
+func (d *Drill) CloseAndReport(ctx context.Context, w Workflow, err error) (report.Report, error) {
 	// Close needs the result to decide whether to keep the data. The report is built again afterwards to include Close's errors.
 	d.failed = w.Report(err).Result() == report.Failed
 	err = errors.Join(err, d.Close(ctx))

@@ -1,0 +1,88 @@
+//go:build integration && nightly
+
+package drilltest_test
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/onsi/gomega"
+
+	"github.com/etcd-drill/etcd-drill/drill"
+	"github.com/etcd-drill/etcd-drill/drill/drilltest"
+	"github.com/etcd-drill/etcd-drill/drill/matchers"
+	"github.com/etcd-drill/etcd-drill/faults"
+)
+
+func TestTheLossOfABusyWriterIsNeverUnderstated(t *testing.T) {
+	g := gomega.NewWithT(t)
+	etcd, client, _ := startSingle(t, drill.DefaultSpec())
+	backup := etcd.Backup()
+	putMany(t, client, 20)
+	acknowledged := 20
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	var writers sync.WaitGroup
+	var mu sync.Mutex
+	for range 4 {
+		writers.Go(func() {
+			for ctx.Err() == nil {
+				if _, err := client.Put(ctx, "/mine", "1"); err == nil {
+					mu.Lock()
+					acknowledged++
+					mu.Unlock()
+				}
+			}
+		})
+	}
+	etcd.Inject(faults.Kill(faults.All))
+	cancel()
+	writers.Wait()
+	etcd.Restore(backup)
+	g.Expect(etcd.Report().Verdict.Loss.Writes).To(gomega.BeNumerically(">=", 20))
+	if matches, _ := matchers.HaveLostAtMost(acknowledged - 1).Match(etcd); matches {
+		t.Errorf("got %+v, want %d writes or a lower bound", etcd.Report().Verdict.Loss, acknowledged)
+	}
+}
+
+func TestEachLostPutNextToTheWorkloadCounts(t *testing.T) {
+	etcd, client, _ := startSingle(t, smallSpec(t))
+	etcd.StartWorkload()
+	etcd.Do("writes: pause")
+	putMany(t, client, 1)
+	backup := etcd.Backup()
+	putMany(t, client, 20)
+	etcd.Inject(faults.Wipe(faults.All))
+	etcd.Restore(backup)
+	gomega.NewWithT(t).Expect(etcd.Report().Verdict.Loss.Writes).To(gomega.BeEquivalentTo(20))
+}
+
+func TestAKeyThatABackupScriptWritesAfterItsSnapshotIsLost(t *testing.T) {
+	g := gomega.NewWithT(t)
+	spec := smallSpec(t)
+	spec.Members = 1
+	spec.BackupCommand = filepath.Join(t.TempDir(), "save.sh")
+	const script = `#!/bin/sh -eu
+etcdctl --endpoints "$DRILL_ENDPOINTS" put /backup/started 1
+etcdctl --endpoints "$DRILL_ENDPOINTS" snapshot save "$DRILL_STORE/a.db"
+etcdctl --endpoints "$DRILL_ENDPOINTS" put /backup/done 1
+`
+	g.Expect(os.WriteFile(spec.BackupCommand, []byte(script), 0o700)).To(gomega.Succeed())
+	spec.Scenario = "max-lost: 1\nsteps:\n- writes: pause\n- backup: a\n- wipe: all\n- restore: a\n"
+	g.Expect(drilltest.Run(t, spec).Verdict.Loss.Writes).To(gomega.BeEquivalentTo(1))
+}
+
+func TestTheTimeOfAFailoverIsItsGapInWrites(t *testing.T) {
+	g := gomega.NewWithT(t)
+	etcd := drilltest.Start(t, smallSpec(t))
+	etcd.StartWorkload()
+	etcd.Inject(faults.Kill(faults.Leader))
+	etcd.Heal()
+	g.Expect(matchers.HaveRecoveredWithin(time.Hour).Match(etcd)).Error().To(gomega.HaveOccurred())
+	g.Expect(etcd.Finish()).To(gomega.And(
+		matchers.HaveRecoveredWithin(time.Hour), gomega.Not(matchers.HaveRecoveredWithin(time.Millisecond)), matchers.HaveLostAtMost(0)))
+}
