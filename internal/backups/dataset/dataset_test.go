@@ -2,12 +2,17 @@ package dataset
 
 import (
 	"bytes"
+	"context"
 	"crypto/sha256"
 	"errors"
 	"os"
 	"path/filepath"
 	"slices"
 	"testing"
+
+	bolt "go.etcd.io/bbolt"
+	"go.etcd.io/etcd/api/v3/version"
+	"go.etcd.io/etcd/server/v3/storage/schema"
 )
 
 func TestSnapshotIsCachedAndHasChecksum(t *testing.T) {
@@ -38,6 +43,33 @@ func TestSnapshotIsCachedAndHasChecksum(t *testing.T) {
 	}
 	if entries, err := os.ReadDir(dir); err != nil || len(entries) != 1 {
 		t.Errorf("got %v, %v; want one file", entries, err)
+	}
+}
+
+// Without a version, every release restores a snapshot, but a check on the embedded etcd fails as an upgrade that skips a version.
+func TestOnlyAnEmbeddedSnapshotRecordsItsVersion(t *testing.T) {
+	dir := t.TempDir()
+	for want, generate := range map[string]func(context.Context, string, int64, int) (string, error){
+		"": Snapshot, version.Cluster(version.Version): EmbeddedSnapshot,
+	} {
+		path, err := generate(t.Context(), dir, 1<<20, 1024)
+		if err != nil {
+			t.Fatal(err)
+		}
+		db, err := bolt.Open(path, 0o600, &bolt.Options{ReadOnly: true})
+		if err != nil {
+			t.Fatal(err)
+		}
+		var got string
+		err = db.View(func(tx *bolt.Tx) error {
+			if recorded := schema.ReadStorageVersionFromSnapshot(tx); recorded != nil {
+				got = version.Cluster(recorded.String())
+			}
+			return nil
+		})
+		if err := errors.Join(err, db.Close()); err != nil || got != want {
+			t.Errorf("%s: got the version %q (%v), want %q", path, got, err, want)
+		}
 	}
 }
 
