@@ -74,6 +74,8 @@ func peakMemory(b *testing.B, command *exec.Cmd) (peak float64) {
 	var stderr bytes.Buffer
 	command.Stderr = &stderr
 	check(b, command.Start())
+	tree := &process.Process{Pid: int32(command.Process.Pid)}
+	peak = anonymousBytes(tree) // a small replay exits before the first tick
 	exited := make(chan error)
 	go func() { exited <- command.Wait() }()
 	for tick := time.Tick(100 * time.Millisecond); ; {
@@ -87,7 +89,7 @@ func peakMemory(b *testing.B, command *exec.Cmd) (peak float64) {
 			}
 			return peak
 		case <-tick:
-			peak = max(peak, anonymousBytes(&process.Process{Pid: int32(command.Process.Pid)}))
+			peak = max(peak, anonymousBytes(tree))
 		}
 	}
 }
