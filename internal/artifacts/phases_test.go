@@ -2,8 +2,11 @@ package artifacts
 
 import (
 	"io"
+	"slices"
 	"testing"
 	"time"
+
+	"github.com/etcd-drill/etcd-drill/internal/report"
 )
 
 // If a timeout or the user aborts the run, the time without an acknowledged write is a lower bound on the RTO.
@@ -28,6 +31,32 @@ func TestAbortedRunReportsLowerBoundOnRTO(t *testing.T) {
 		}
 		if got := e.Recovery().AtLeast; got != c.want {
 			t.Errorf("%s: got %s, want %s", name, got, c.want)
+		}
+	}
+}
+
+func TestLoadingADatabaseBelongsToTheStart(t *testing.T) {
+	for name, c := range map[string]struct {
+		events       []EventName // one per second, after the restore
+		start, elect time.Duration
+	}{
+		"loading was observed":     {[]EventName{EventStarted, EventLoaded, EventElected, EventRead}, 2 * time.Second, time.Second},
+		"an earlier release":       {[]EventName{EventStarted, EventWarning, EventElected, EventRead}, time.Second, 2 * time.Second},
+		"only in a later recovery": {[]EventName{EventStarted, EventElected, EventRead, EventLoaded}, time.Second, time.Second},
+	} {
+		e := &Events{}
+		before := []EventName{EventSignalled, EventObserved, EventSaving, EventFetched, EventChecked, EventPlanned, EventRestored}
+		for second, event := range slices.Concat(before, c.events, []EventName{EventWritten}) {
+			e.logged = append(e.logged, Event{At: time.Unix(int64(second), 0), Name: event})
+		}
+		for total, rto := range map[time.Duration]report.RTO{11 * time.Second: e.Recovery(), 8 * time.Second: e.BackupRecovery(false)} {
+			parts := map[string]time.Duration{}
+			for _, part := range rto.Parts {
+				parts[part.Name] = part.Duration
+			}
+			if rto.Total != total || parts[report.PartStart] != c.start || parts[report.PartElect] != c.elect || e.Election() != c.elect {
+				t.Errorf("%s: got %+v, want %s with %s to start and %s to elect", name, rto, total, c.start, c.elect)
+			}
 		}
 	}
 }

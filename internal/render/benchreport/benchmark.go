@@ -96,6 +96,9 @@ type Configuration struct {
 	// Verification is the result of comparing the restored members with the backup; empty if it did not run.
 	Verification report.Result `json:"verification,omitempty"`
 	Samples      []report.RTO  `json:"samples"`
+	// Launches holds the part of each sample's start phase until the members' processes were running. Up to evidence format 11, it is empty:
+	// the start phase ended there, and the election included the loading of the databases.
+	Launches []time.Duration `json:"launchesNanoseconds,omitempty"`
 
 	// Median is the median recovery time, and Interval its 95% confidence interval; nil if there are too few samples.
 	Median   time.Duration         `json:"medianNanoseconds"`
@@ -255,6 +258,14 @@ func (c Configuration) phase(name string) time.Duration {
 		return c.Phases[i].Median
 	}
 	return 0
+}
+
+// launch returns the median time to start the members' processes or containers.
+func (c Configuration) launch() time.Duration {
+	if len(c.Launches) == 0 {
+		return c.phase(report.PartStart)
+	}
+	return slices.Sorted(slices.Values(c.Launches))[len(c.Launches)/2]
 }
 
 // share returns a phase's fraction of the sum of the phases' medians.
