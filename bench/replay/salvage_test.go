@@ -61,6 +61,7 @@ func BenchmarkCorruptDatabase(b *testing.B) {
 func newAgedMember(b *testing.B) *member {
 	size, err := humanize.ParseBytes(*databaseSize)
 	check(b, err)
+	size = max(size, 128<<20) // for two WAL files: with a complete WAL, a replay does not need the database
 	m := newEmptyMember(b)
 	m.keys = 1 << 60
 	m.appendPuts(b, int(size)/(*valueSize*4/3)) // etcd does not fill its pages
