@@ -16,6 +16,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/act/backuptool"
 	"github.com/etcd-drill/etcd-drill/internal/evidence"
+	"github.com/etcd-drill/etcd-drill/internal/sys/faultydisk"
+	"github.com/etcd-drill/etcd-drill/internal/sys/needs"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
@@ -44,12 +46,17 @@ func startWrapped(t *testing.T) *drilltest.Cluster {
 
 // runnerWith returns a runner whose tools have the defect.
 func runnerWith(t *testing.T, m *harness.Member, defect string) backuptool.Runner {
-	r := backuptool.Runner{Member: m, TempDir: t.TempDir()}
+	program, err := os.Executable()
+	gomega.NewWithT(t).Expect(err).To(gomega.Succeed())
+	r := backuptool.Runner{Member: m, TempDir: t.TempDir(), DiskServer: program, RunID: harness.NewRunID()}
 	gomega.NewWithT(t).Expect(os.WriteFile(filepath.Join(r.TempDir, "defect"), []byte(defect), 0o600)).To(gomega.Succeed())
 	return r
 }
 
 func TestEachTrialFailsOnlyForABrokenTool(t *testing.T) {
+	if err := faultydisk.Unable(); err != nil {
+		needs.Missing(t, "FUSE")
+	}
 	etcd := startWrapped(t)
 	putAndCompact(t, etcd, "large", strings.Repeat("x", 300<<10), false)
 	source := etcd.Backup()

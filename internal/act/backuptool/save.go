@@ -34,6 +34,9 @@ type Runner struct {
 	Login    harness.Login
 	// TempDir is an absolute path for the tools' working directories. It must be on the same file system as the saved snapshots.
 	TempDir string
+	// DiskServer is the binary that serves faulty disks, or empty. RunID identifies the run whose cleanup removes their mount.
+	DiskServer string
+	RunID      string
 }
 
 // Error is a failure of a tool itself, as opposed to one of the runtime or the machine.
