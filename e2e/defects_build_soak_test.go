@@ -40,10 +40,10 @@ func etcdWithDefects(ctx context.Context) string {
 	start := time.Now()
 	source := tempPath("source")
 	module := "module etcd-drill.invalid/defects\ngo 1.27\n"
-	for _, name := range []string{"api", "client", "client/pkg", "pkg"} { // alpha releases require older modules
+	for _, name := range []string{"api", "client/pkg", "pkg"} { // alpha releases require older modules
 		module += fmt.Sprintf("require go.etcd.io/etcd/%s/v3 %s\n", name, version)
 	}
-	for _, name := range []string{"server", "etcdutl", "etcdctl"} {
+	for _, name := range []string{"client", "server", "etcdutl", "etcdctl"} {
 		path := "go.etcd.io/etcd/" + name + "/v3"
 		module += fmt.Sprintf("require %s %s\nreplace %s => ./%s\n", path, version, path, name)
 		var found struct{ Dir string }
