@@ -22,13 +22,14 @@ const (
 	DoErase   Verb = "erase"   // delete the data directory
 	DoRemove  Verb = "remove"  // remove the member from the cluster, through another member
 	DoAdd     Verb = "add"     // add the member to the cluster, through another member, with an empty data directory
+	DoPromote Verb = "promote" // make the member a voter when it has caught up; its DoAdd has added it as a learner
 )
 
 // Step is one action in a plan that recovers through a running cluster.
 type Step struct {
 	Do     Verb   `json:"do"`
 	Member string `json:"member"`
-	Via    string `json:"via,omitempty"` // the member that receives a DoAdd or DoRemove request
+	Via    string `json:"via,omitempty"` // the member that receives a DoAdd, DoPromote or DoRemove request
 	// Command is the equivalent shell command.
 	Command string `json:"command"`
 	// On is the name of the member on whose host the command runs.
@@ -40,11 +41,12 @@ func (s Step) String() string { return s.Command + "  # on " + Quote(s.On) }
 
 // stepBuilder accumulates the steps of a plan and records the first error.
 type stepBuilder struct {
-	layout  harness.Layout // includes every member of the recovered cluster
-	places  harness.Placer
-	dataDir func(member string) string // returns a member's new data directory; nil to use the one from places
-	steps   []Step
-	err     error
+	layout   harness.Layout // includes every member of the recovered cluster
+	places   harness.Placer
+	dataDir  func(member string) string // returns a member's new data directory; nil to use the one from places
+	learners bool                       // see WithLearners
+	steps    []Step
+	err      error
 }
 
 // seat returns the named member of the layout. The caller must have validated the name.
@@ -111,13 +113,15 @@ func (b *stepBuilder) remove(name, via string, id fmt.Stringer) {
 
 // join adds the steps that add a member to a cluster consisting of others, start it without data, and wait for it.
 func (b *stepBuilder) join(name, via string, others []string) {
-	seat := b.seat(name)
-	b.add(Step{
-		Do:      DoAdd,
-		Member:  name,
-		Via:     via,
-		Command: b.etcdctl(via, "member add", Quote(name), "--peer-urls="+Quote(seat.PeerURL)),
-	})
+	add := []string{"member add", Quote(name), "--peer-urls=" + Quote(b.seat(name).PeerURL)}
+	if b.learners {
+		add = append(add, "--learner")
+	}
+	b.add(Step{Do: DoAdd, Member: name, Via: via, Command: b.etcdctl(via, add...)})
 	b.start(DoStart, name, append(slices.Clone(others), name), "--initial-cluster-state=existing")
+	if b.learners {
+		id := `"$(` + b.etcdctl(via, "member list") + ` | awk -F ', ' '$6 == "true" {print $1}')"` // of the only learner
+		b.add(Step{Do: DoPromote, Member: name, Via: via, Command: b.etcdctl(via, "member promote", id)})
+	}
 	b.await(name)
 }

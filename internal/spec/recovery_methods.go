@@ -41,7 +41,7 @@ func RecoveryMethods() []RecoveryMethod {
 			Route:  recovery.RouteSeed,
 			Source: recovery.SavedSnapshot,
 			Backup: After,
-			Text:   recovery.RouteSeed.Text(),
+			Text:   "restore one member from a snapshot, then add the others as voters",
 		},
 		{
 			Name:   "force-new-cluster",

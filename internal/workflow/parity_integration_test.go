@@ -3,9 +3,12 @@
 package workflow_test
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"maps"
+	"os"
+	"path/filepath"
 	"reflect"
 	"regexp"
 	"slices"
@@ -31,7 +34,8 @@ func intendedDifferences() []difference {
 	return []difference{
 		{`demand: UnknownEntries`, "snapshot|db|seed|replay", "a scenario's workload is throttled, so no write need be in flight"},
 		{`demand: LostWrites`, "snapshot-before", "the steps decide whether writes follow the backup"},
-		{`required: invalid-requests`, "", "a scenario's misbehaving clients run only in the crash test"},
+		{`a learner was promoted \(only as steps\)`, "seed", "the step adds learners, as recovery tools do"},
+		{`field: notes \(only as flags\)`, "seed", "the flag adds voting members, and says so"},
 		{`field: scenario`, "", "it lists the steps"},
 		{`field: clients`, "restart|snapshot|db|seed|replay|force", "a rehearsal that loses quorum is described by its recovery time"},
 		{`field: spec\.route`, "", "a scenario can have any number of recovery methods"},
@@ -45,13 +49,15 @@ func intendedDifferences() []difference {
 // isOnlyRunAsStepsHere reports whether no other integration test runs a recovery method as steps.
 func isOnlyRunAsStepsHere(method string) bool { return method == "seed" || method == "replace" }
 
+func withDefaults(*spec.Spec) {}
+
 func TestFlagsAndStepsAgree(t *testing.T) {
 	t.Parallel()
-	compareFlagsAndSteps(t, isOnlyRunAsStepsHere)
+	compareFlagsAndSteps(t, isOnlyRunAsStepsHere, withDefaults)
 }
 
 // compareFlagsAndSteps runs each selected recovery method as flags and as steps, and compares how the two runs were judged and reported.
-func compareFlagsAndSteps(t *testing.T, isSelected func(method string) bool) {
+func compareFlagsAndSteps(t *testing.T, isSelected func(method string) bool, change func(*spec.Spec)) {
 	for _, method := range spec.RecoveryMethods() {
 		if !isSelected(method.Name) {
 			continue
@@ -62,8 +68,11 @@ func compareFlagsAndSteps(t *testing.T, isSelected func(method string) bool) {
 			flags := runtest.ScenarioSpec(3, "")
 			flags.Fault = d.fault
 			flags.Lose = faults.Members(d.lose...)
+			steps := runtest.ScenarioSpec(3, d.steps)
+			change(&flags)
+			change(&steps)
 			asFlags := factsOfRun(t, method.Apply(flags))
-			asSteps := factsOfRun(t, runtest.ScenarioSpec(3, d.steps))
+			asSteps := factsOfRun(t, steps)
 			differing := slices.Concat(onlyIn("flags", asFlags, asSteps), onlyIn("steps", asSteps, asFlags))
 			for _, intended := range intendedDifferences() {
 				if !regexp.MustCompile(intended.methods).MatchString(method.Name) {
@@ -101,8 +110,12 @@ func factsOfRun(t *testing.T, s spec.Spec) map[string]bool {
 	evidence := runtest.ReadEvidence(t, dir)
 	required := evidence.Required
 	if s.Scenario != "" {
-		evidence = runtest.ReadEvidence(t, dir.ScenarioHistory(1))
-		required = slices.Concat(required, evidence.Required)
+		dir = dir.ScenarioHistory(1)
+		evidence = runtest.ReadEvidence(t, dir)
+	}
+	required = slices.Concat(required, evidence.Required, runtest.ReadEvidence(t, dir.CrashTest()).Required)
+	for _, check := range result.Verdict.Checks {
+		add("result: %s %s %s", check.Check, check.State, check.Waiver)
 	}
 	for field, value := range reflect.ValueOf(evidence.Demands).Fields() {
 		if !value.IsZero() {
@@ -112,6 +125,9 @@ func factsOfRun(t *testing.T, s spec.Spec) map[string]bool {
 	for _, requirement := range required {
 		add("required: %s %s", requirement.Check, runtest.Must(json.Marshal(requirement))(t))
 	}
+	if result.Plan != nil && result.Plan.Route == string(recovery.RouteSeed) && hasPromoted(t, artifacts.Folder(opts.Folder)) {
+		add("a learner was promoted")
+	}
 	if evidence.Probes != nil {
 		add("probes: %v", evidence.Probes.Done)
 	}
@@ -120,9 +136,6 @@ func factsOfRun(t *testing.T, s spec.Spec) map[string]bool {
 	}
 	if evidence.Backup != nil && evidence.Backup.Taken.At.After(evidence.Outage.SignalAt) { // before the fault, all members are equal
 		var source recovery.Source
-		if s.Scenario != "" {
-			dir = dir.ScenarioHistory(1)
-		}
 		if err := artifacts.ReadJSON(dir.Source(), &source); err != nil {
 			t.Fatal(err)
 		}
@@ -133,6 +146,13 @@ func factsOfRun(t *testing.T, s spec.Spec) map[string]bool {
 	}
 	addReportFacts(t, result, add)
 	return facts
+}
+
+// hasPromoted reports whether a member of the run has logged a promotion.
+func hasPromoted(t *testing.T, dir artifacts.Folder) bool {
+	return slices.ContainsFunc(runtest.Must(filepath.Glob(dir.EtcdLog("*")))(t), func(path string) bool {
+		return bytes.Contains(runtest.Must(os.ReadFile(path))(t), []byte(`"promote member"`))
+	})
 }
 
 // addReportFacts adds the plan, the warnings, the parts of the time and the fields of a report.
