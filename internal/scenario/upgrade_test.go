@@ -54,6 +54,7 @@ func TestUnsupportedChangesOfBuildsAreRejected(t *testing.T) {
 		{"3.5,3.6", "upgrade: all; request: learner-add; downgrade: m1", "must fall first"},
 		{"3.5,3.6", "upgrade: all; downgrade: m1; kill: all; upgrade: m1", "canceled first"},
 		{"3.5,3.6", "pause: m1; upgrade: m1", "Heal it first"},
+		{"3.5,3.6", "wipe: m3; upgrade: m3", "m3 has lost its data"},
 		{"3.6,3.7", "upgrade: all; backup: a; restore: {name: a, etcd: original}", "had risen to 3.7"},
 		{"3.6,3.7", "backup: a; upgrade: all; recover: {method: replay, etcd: original}", "had risen to 3.7"},
 		{"3.5,3.6", newFlag, "etcd 3.5 does not have the flag"},
