@@ -66,7 +66,7 @@ func builtinScenarios(dir fs.FS, suite, selected string) (files []scenarioText, 
 			return nil, err
 		}
 		if name = path.Join(suite, name); selected == suite || selected == name {
-			files = append(files, scenarioText{name: name, text: string(text), needsEtcdFlags: true})
+			files = append(files, scenarioText{name: name, text: string(text), isBuiltin: true})
 		}
 	}
 	if files == nil {

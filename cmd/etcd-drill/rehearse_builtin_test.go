@@ -88,7 +88,7 @@ func TestBuiltinSuiteIsValidAndSkipsOnlyWhatCannotRun(t *testing.T) {
 	}
 }
 
-func TestBuiltinFileKeepsItsEtcdFlags(t *testing.T) {
+func TestBuiltinFileKeepsItsEtcdFlagsAndMayLackFeatures(t *testing.T) {
 	t.Parallel()
 	r, flags := scenarioCommand(t, nil, "--scenario", "builtin/wal.yaml", "--etcd-flag", "pre-vote=false", "--etcd-flag", "max-wals=9")
 	set, err := r.loadScenarios(flags)
@@ -98,6 +98,9 @@ func TestBuiltinFileKeepsItsEtcdFlags(t *testing.T) {
 	s, _, err := r.parseScenario(set.files[0], flags)
 	if err != nil || s.EtcdFlag("pre-vote") != "false" || s.EtcdFlag("max-wals") != "1" {
 		t.Errorf("got %q, %v; want the file's flags and pre-vote", s.EtcdFlags, err)
+	}
+	if spec.NeedsWholeProfile(s) || !spec.NeedsWholeProfile(r.spec) {
+		t.Error("want an optional profile, and only for the file")
 	}
 }
 

@@ -143,7 +143,7 @@ func (r *replayer) replayOne(ctx context.Context, s spec.Spec, goals drill.Goals
 	if r.flags.out != "" {
 		opts.Folder = filepath.Join(r.flags.out, "shrink")
 	}
-	result, err := r.run(ctx, s, opts)
+	result, err := r.run(ctx, spec.WithOptionalProfile(s), opts)
 	if !hasStarted(result) {
 		return nil, errors.Join(err, context.Cause(ctx))
 	}

@@ -45,6 +45,9 @@ func (d *Drill) RunAndJudge(ctx context.Context, w Workflow, err error) error {
 func (d *Drill) CloseAndReport(ctx context.Context, w Workflow, err error) (report.Report, error) {
 	// Close needs the result to decide whether to keep the data. The report is built again afterwards to include Close's errors.
 	d.failed = w.Report(err).Result() == report.Failed
+	if err == nil && !d.failed {
+		err = d.checkWholeProfile()
+	}
 	err = errors.Join(err, d.Close(ctx))
 	out := w.Report(err)
 	if d.folder.Exists() {

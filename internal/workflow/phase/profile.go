@@ -9,10 +9,13 @@ import (
 	"fmt"
 	"path"
 	"slices"
+	"strings"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/scenario/profile"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
+	"github.com/etcd-drill/etcd-drill/internal/sys/problem"
 )
 
 const (
@@ -40,10 +43,25 @@ func (d *Drill) selectProfile(ctx context.Context) (err error) {
 	if d.profile, err = profile.Select(d.spec.Profile, cluster); err != nil {
 		return fmt.Errorf("ask etcd about the flags of the profile %s: %w", d.spec.Profile, err)
 	}
+	if d.checkWholeProfile() != nil {
+		if err := d.events.Emit(artifacts.EventWarning, "the run cannot pass: %s", strings.Join(d.profile.Skipped, "; ")); err != nil {
+			return err
+		}
+	}
 	if !d.profile.NeedsKey() {
 		return nil
 	}
 	return d.shareTokenKey()
+}
+
+// checkWholeProfile returns an error if the user has asked for a feature that the members do not use. The run still looks for failures, so
+// that a hunt's finding can be reproduced on the same build.
+func (d *Drill) checkWholeProfile() error {
+	if len(d.profile.Skipped) == 0 || !spec.NeedsWholeProfile(d.requested) {
+		return nil
+	}
+	return problem.Next(fmt.Errorf("not all features of the profile %s were tested", d.spec.Profile),
+		"Provide what the warning says is missing, or use the profile %s and set the other features as etcd flags", profile.Default)
 }
 
 // preparedBuilds returns the run's builds in order. With a single build, the last one is the first again.

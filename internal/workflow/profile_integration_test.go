@@ -1,0 +1,23 @@
+//go:build integration
+
+package workflow_test
+
+import (
+	"testing"
+
+	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/scenario/profile"
+	"github.com/etcd-drill/etcd-drill/internal/verdict"
+	"github.com/etcd-drill/etcd-drill/internal/workflow"
+	"github.com/etcd-drill/etcd-drill/internal/workflow/runtest"
+)
+
+func TestSkippedFeatureOfAProfilePreventsAVerdict(t *testing.T) {
+	t.Parallel()
+	s := runtest.ScenarioSpec(1, "compact")
+	s.Profile = profile.JWT // which needs authentication
+	result, err := workflow.Rehearse(t.Context(), s, runtest.ScenarioOptions(t))
+	if err == nil || result.Result() != report.NoVerdict || result.Verdict.Outcome != verdict.Intact || len(result.Profile.Skipped) != 1 {
+		t.Errorf("got %s, the outcome %s and the error %v; want intact data, but no verdict", result.Result(), result.Verdict.Outcome, err)
+	}
+}
