@@ -24,7 +24,7 @@ func smallBenchmark(t *testing.T) benchmark.Plan {
 	opts.Verify = nil
 	return benchmark.Plan{
 		Sizes:      []int64{1 << 20},
-		ValueSizes: []int64{benchmark.DefaultValueBytes},
+		ValueSizes: []int64{benchreport.DefaultValueBytes},
 		Members:    []int{1},
 		Builds:     []benchreport.Build{{Name: "base"}, {Name: "pr"}},
 		Count:      1,
