@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/onsi/gomega"
+	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-drill/etcd-drill/drill"
 	"github.com/etcd-drill/etcd-drill/drill/drilltest"
@@ -85,4 +86,41 @@ func TestTheTimeOfAFailoverIsItsGapInWrites(t *testing.T) {
 	g.Expect(matchers.HaveRecoveredWithin(time.Hour).Match(etcd)).Error().To(gomega.HaveOccurred())
 	g.Expect(etcd.Finish()).To(gomega.And(
 		matchers.HaveRecoveredWithin(time.Hour), gomega.Not(matchers.HaveRecoveredWithin(time.Millisecond)), matchers.HaveLostAtMost(0)))
+}
+
+func TestOnlyABackupOfTheFailedClusterHasAnExactLoss(t *testing.T) {
+	g := gomega.NewWithT(t)
+	etcd := drilltest.Start(t, smallSpec(t))
+	client := value(clientv3.New(etcd.Config()))
+	defer client.Close() //nolint:errcheck // every request has returned
+	backup := etcd.Backup()
+	putMany(t, client, 3)
+	etcd.Inject(faults.Stop(faults.All))
+	etcd.Heal()
+	g.Expect(etcd).To(matchers.HaveLostAtMost(0))
+
+	putMany(t, client, 4)
+	etcd.Inject(faults.Stop(faults.Quorum))
+	etcd.Do("recover: force-new-cluster")
+	g.Expect(etcd).To(matchers.HaveLostAtMost(0))
+
+	putMany(t, client, 5)
+	etcd.Restore(backup)
+	g.Expect(etcd.Report().Verdict.Loss.Writes).To(gomega.BeNumerically(">=", 5))
+	g.Expect(matchers.HaveLostAtMost(11).Match(etcd)).Error().To(gomega.HaveOccurred())
+}
+
+func TestAForcedClusterLosesTheOwnKeysThatItsSurvivorLacks(t *testing.T) {
+	etcd := drilltest.Start(t, smallSpec(t))
+	etcd.StartWorkload()
+	etcd.Do("writes: pause")
+	etcd.Do("stop: m3")
+	config := etcd.Config()
+	config.Endpoints = []string{etcd.Endpoint("m1")}
+	client := value(clientv3.New(config))
+	defer client.Close() //nolint:errcheck // every request has returned
+	putMany(t, client, 7)
+	etcd.Do("wipe: [m1, m2]")
+	etcd.Do("recover: force-new-cluster")
+	gomega.NewWithT(t).Expect(etcd.Report().Verdict.Loss.Writes).To(gomega.BeNumerically(">=", 7))
 }

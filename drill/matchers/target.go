@@ -131,8 +131,10 @@ func explainTime(result drill.Report, target report.Target) message {
 func explainLoss(result drill.Report, target report.Target) message {
 	m := message{
 		problem: fmt.Sprintf("it lost %d", *target.Measured),
-		next: "Writes after the backup are lost. Take the backup later, or raise the limit. " +
-			`The workload keeps writing, unless you call Do("writes: pause") before the backup.`,
+		next:    "Take the backup later, or raise the limit.",
+	}
+	if result.Scenario != nil && result.Verdict.Witness.HasLedger() {
+		m.next += ` The workload keeps writing, unless you call Do("writes: pause") before the backup.`
 	}
 	if result.Scenario == nil {
 		m.evidence = []string{lossLine(result.Verdict.Loss.Writes, result.Verdict.RestorePoint, "")}
