@@ -24,7 +24,7 @@ func HaveRecoveredWithin(limit time.Duration) types.GomegaMatcher {
 		goals:      report.Goals{RTO: &limit},
 		claim:      "to have recovered within " + limit.String(),
 		invalid:    "a limit above 0",
-		unmeasured: "Match after Restore, or after Heal has ended a loss of quorum. For a failover, start the workload and match Finish's report.",
+		unmeasured: "Match after Restore, or after Heal has restored quorum. For a failover, match Finish's report, with the workload.",
 		explain:    explainTime,
 	}
 }

@@ -16,7 +16,8 @@ import (
 // measuredRun has recovered in 3 seconds, and has lost 20 writes.
 func measuredRun() drill.Report {
 	result := restoredRun()
-	result.RTO = report.RTO{Complete: true, Total: 3 * time.Second, Parts: []report.Part{{Name: report.PartRestore, Duration: 3 * time.Second}}}
+	result.RTO = report.RTO{Complete: true, Total: 3 * time.Second}
+	result.RTO.Parts = []report.Part{{Name: report.PartRestore, Duration: result.RTO.Total}}
 	result.Verdict.Loss.Writes = 20
 	return result
 }
