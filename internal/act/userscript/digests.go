@@ -17,7 +17,7 @@ import (
 //
 // Other files are left out, because they may be large backups, or secrets that are short enough to be guessed from a digest.
 func Digests(argv []string) (digests []report.ScriptFile) {
-	files := commandFiles(argv)
+	files := CommandFiles(argv)
 	for i := 0; i < len(files) && i < maxScripts; i++ { // the loop adds files
 		digests = append(digests, report.ScriptFile{Path: files[i], SHA256: digestOf(files[i])})
 		for _, path := range scanFile(files[i], ownMembers{}).scripts {
@@ -29,8 +29,8 @@ func Digests(argv []string) (digests []report.ScriptFile) {
 	return digests
 }
 
-// commandFiles returns the absolute paths of the scripts in a command line or, if there are none, that of its executable.
-func commandFiles(argv []string) (files []string) {
+// CommandFiles returns the absolute paths of the scripts in a command line or, if there are none, that of its executable.
+func CommandFiles(argv []string) (files []string) {
 	if len(argv) > 0 && argv[0] == "/usr/bin/env" { // it only sets variables
 		command := slices.IndexFunc(argv[1:], func(word string) bool { return !strings.Contains(word, "=") || filepath.IsAbs(word) })
 		argv = argv[1+command:]

@@ -1,0 +1,28 @@
+package report
+
+// Test describes what the user asked a run to test, whatever the run then found. A run repeats an earlier one only if both have the same
+// Test, Kind and Labels. The values are compared across releases, so their spelling must not change.
+type Test struct {
+	// Scenario is the absolute path of the scenario file, the name of a built-in one, or else the digest of the steps.
+	Scenario string `json:"scenario,omitempty"`
+	Disaster string `json:"disaster,omitempty"`
+	Fault    string `json:"fault,omitempty"`
+	Recovery string `json:"recovery,omitempty"`
+	Members  string `json:"members,omitempty"`
+	// Etcd lists the builds as the user has named them. It is empty for the default build.
+	Etcd string `json:"etcd,omitempty"`
+	// Options lists the features of the cluster and the additional checks, such as "auth" and "kubernetes".
+	Options string `json:"options,omitempty"`
+	Targets string `json:"targets,omitempty"`
+	// Source is the absolute path or the URLs of the user's backup, or SourcePipe. For a backup job, it is the backup directory.
+	Source string `json:"source,omitempty"`
+	// Cluster has the URLs of a running cluster that was observed, backed up or compared with the backup.
+	Cluster string `json:"cluster,omitempty"`
+	// Scripts has the paths of the user's scripts, without their arguments, which may be secret.
+	Scripts string `json:"scripts,omitempty"`
+	// Partial is set if the command line was rejected, so that at most Source is known.
+	Partial bool `json:"partial,omitempty"`
+}
+
+// SourcePipe is the Source of a backup that was read from a pipe, which does not say where the backup came from.
+const SourcePipe = "-"
