@@ -57,7 +57,7 @@ func TestDocumentedCronLine(t *testing.T) {
 	runJob(exitPassed, "1")
 	d.check(os.RemoveAll(d.join(backups)))
 	runJob(exitUsage, "0")
-	if runs := d.history(drillsDir); len(runs) != 2 {
+	if runs := d.history(drillsDir, exitNoVerdict); len(runs) != 2 {
 		t.Errorf("the history has %d rows, want 2", len(runs))
 	}
 }

@@ -15,10 +15,11 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/report"
 )
 
-func (d jobDir) history(dir string) []render.RunSummary {
+// history returns the runs in a directory, whose summary must have the exit code.
+func (d jobDir) history(dir string, code int) []render.RunSummary {
 	d.t.Helper()
 	var history render.History
-	d.check(json.Unmarshal([]byte(d.run("report -w json "+dir, exitPassed)), &history))
+	d.check(json.Unmarshal([]byte(d.run("report -w json "+dir, code)), &history))
 	return history.Runs
 }
 
@@ -171,18 +172,22 @@ func TestMissingPathsGetAHistoryRow(t *testing.T) {
 		if c.reason != "" {
 			rows++
 		}
-		runs := d.history(drillsDir)
+		code := exitNoVerdict
+		if c.code == exitFailed {
+			code = exitFailed
+		}
+		runs := d.history(drillsDir, code)
 		if len(runs) != rows {
 			t.Fatalf("%s: got %d rows, want %d", c.line, len(runs), rows)
 		}
 		last := runs[rows-1]
-		if last.Result == report.Passed || last.At.IsZero() || !strings.Contains(d.run("report .drill", exitPassed), c.reason) {
+		if last.Result == report.Passed || last.At.IsZero() || !strings.Contains(d.run("report .drill", code), c.reason) {
 			t.Errorf("%s: got %+v, want a timestamped row that did not pass, with reason %q", c.line, last, c.reason)
 		}
 		d.run("report "+runs[0].Folder, exitNoVerdict)
 	}
 	var usageErrors []bool
-	for _, run := range d.history(drillsDir) {
+	for _, run := range d.history(drillsDir, exitFailed) {
 		usageErrors = append(usageErrors, run.UsageError)
 	}
 	if want := []bool{false, true, false, false, true, false}; !slices.Equal(usageErrors, want) {
@@ -192,7 +197,7 @@ func TestMissingPathsGetAHistoryRow(t *testing.T) {
 		t.Error("the HTML history does not show the reason")
 	}
 	d.run("check missing.db --metrics m.prom --out runs/1", exitUsage)
-	if runs := d.history("runs"); len(runs) != 1 || runs[0].Result != report.NoVerdict {
+	if runs := d.history("runs", exitNoVerdict); len(runs) != 1 || runs[0].Result != report.NoVerdict {
 		t.Errorf("got --out history %+v, want one run with result %v", runs, report.NoVerdict)
 	}
 }

@@ -34,7 +34,13 @@ func (d *Drill) Execute(ctx context.Context, w Workflow, err error) (report.Repo
 func (d *Drill) RunAndJudge(ctx context.Context, w Workflow, err error) error {
 	canceledAt := recordCancelTime(ctx)
 	if err == nil {
+		err = d.folder.WritePlanned(w.Report(artifacts.ErrUnfinished))
+	}
+	if err == nil {
 		err = w.Run(ctx)
+	}
+	if err != nil && ctx.Err() != nil {
+		d.stopped = context.Cause(ctx).Error()
 	}
 	err = d.logCancellation(canceledAt(), err)
 	err = w.ExplainHang(ctx, err, exitcause.ExplainLimit(w.Judge(ctx, err)))
@@ -50,6 +56,9 @@ func (d *Drill) CloseAndReport(ctx context.Context, w Workflow, err error) (repo
 	}
 	err = errors.Join(err, d.Close(ctx))
 	out := w.Report(err)
+	if out.Failure != "" {
+		out.Stopped = d.stopped
+	}
 	if d.folder.Exists() {
 		err = errors.Join(err, d.folder.WriteReport(out))
 	}

@@ -1,0 +1,129 @@
+package render_test
+
+import (
+	"io"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/etcd-drill/etcd-drill/internal/render"
+	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/verdict"
+)
+
+// asTest returns the history entry for the drill as a run of the test, some hours after noon.
+func asTest(r report.Report, test report.Test, hours int) render.RunSummary {
+	r.Test = test
+	r.Folder = ".drill/" + strings.Repeat("r", hours+1)
+	r.Execution.StartedAt = noon().Add(time.Duration(hours) * time.Hour)
+	return render.SummaryOf(report.Completed(r))
+}
+
+// checkOf returns the drill as the check of a backup that is two hours old.
+func checkOf(r report.Report, path, digest string) report.Report {
+	r.Backup = &report.Backup{Given: path, AgeSince: r.Phases[0].StartedAt.Add(-2 * time.Hour), AgeSource: report.AgeFromName}
+	r.Digests.Database = digest
+	return r
+}
+
+func TestPageDescribesEachTest(t *testing.T) {
+	lossy := intactDrill()
+	lossy.Verdict.Loss = verdict.Loss{Writes: 28, Window: 3 * time.Second}
+	unrecovered := damagedDrill()
+	unrecovered.RTO = report.RTO{AtLeast: 45 * time.Second}
+	rejected := checkOf(damagedDrill(), "a.db", "aaaa")
+	rejected.Phases = nil
+	rejected.Backup.AgeSince = noon().Add(-2 * time.Hour)
+	waived := intactDrill()
+	waived.Verdict.Checks = []verdict.Result{{Check: verdict.CheckFence, State: verdict.Waived, Reason: "it had one member"}}
+	rehearsal := report.Test{Members: "3"}
+	for name, c := range map[string]struct {
+		runs     []render.RunSummary
+		want     []string
+		unwanted []string
+	}{
+		"a corrupt backup, and a different one that passes": {
+			runs: []render.RunSummary{
+				asTest(checkOf(damagedDrill(), "a.db", "aaaa"), report.Test{Source: "/a.db"}, 0),
+				asTest(checkOf(intactDrill(), "b.db", "bbbb"), report.Test{Source: "/b.db"}, 1),
+			},
+			want: []string{
+				"<strong>FAILED", "1 of 2 tests passed, 1 failed", "A pass proves</b> that the backup was restored", "a.db", ">2h", "aaaa",
+				"its backup (/b.db instead of /a.db)", "move its directory <code>r</code> away", "b.db", "bbbb",
+			},
+		},
+		"a backup and a rehearsal": {
+			runs:     []render.RunSummary{asTest(checkOf(intactDrill(), "b.db", ""), report.Test{}, 0), asTest(lossy, rehearsal, 1)},
+			want:     []string{"The data was generated", "(test 2)"},
+			unwanted: []string{"own backups were not tested"},
+		},
+		"only a rehearsal": {
+			runs: []render.RunSummary{asTest(lossy, rehearsal, 0)},
+			want: []string{"28 writes (last 3", "Your own backups were not tested"},
+		},
+		"a recovery that never ends":         {runs: []render.RunSummary{asTest(unrecovered, rehearsal, 0)}, want: []string{"not recovered after 45"}},
+		"a backup that was rejected at once": {runs: []render.RunSummary{asTest(rejected, report.Test{}, 0)}, want: []string{"a.db", ">2h"}},
+		"an interrupted run": {
+			runs:     []render.RunSummary{asTest(report.Report{Failure: "context canceled", Stopped: "interrupted"}, rehearsal, 0)},
+			want:     []string{"before it had a result: interrupted"},
+			unwanted: []string{"context canceled"},
+		},
+		"a waived check": {
+			runs:     []render.RunSummary{asTest(waived, rehearsal, 0)},
+			want:     []string{"Not checked, because it had one member: Does the recovered cluster reject a member of the old cluster?"},
+			unwanted: []string{"aived", "fencing"},
+		},
+		"one measurement in two runs": {
+			runs:     []render.RunSummary{asTest(unrecovered, rehearsal, 0), asTest(intactDrill(), rehearsal, 1)},
+			want:     []string{"<strong>PASSED", "All runs of this test: 1 of 2 passed, 1 failed", "<h2>Results"},
+			unwanted: []string{"<circle", "retire"},
+		},
+	} {
+		_, body, _ := strings.Cut(historyPage(t, c.runs...), "<body")
+		if !inOrder(c.want...).MatchString(body) {
+			t.Errorf("%s: want %q in:\n%s", name, c.want, body)
+		}
+		for _, text := range c.unwanted {
+			if strings.Contains(body, text) {
+				t.Errorf("%s: got %q in:\n%s", name, text, body)
+			}
+		}
+	}
+}
+
+func TestTargetOfATestThatDidNotRunIsNotMet(t *testing.T) {
+	goals := report.Goals{RTO: new(time.Hour)}
+	planned := report.Report{Kind: report.KindRehearsal, Test: report.Test{Disaster: "all-wiped"}, Failure: "not run"}
+	runs := []render.RunSummary{asTest(report.EvaluateTargets(intactDrill(), goals), report.Test{Disaster: "all-killed"}, 0)}
+	h := render.NewHistory(".drill", 0, runs, report.EvaluateTargets(planned, goals))
+	page := rendered(t, func(w io.Writer) error { return render.WriteHistoryHTML(w, h) })
+	if want := inOrder("<strong>NO VERDICT", ">NOT RUN<", ">INCOMPLETE<", "met in 1 of 2 tests"); !want.MatchString(page) {
+		t.Errorf("want %s in:\n%s", want, page)
+	}
+}
+
+func TestOnlyARepetitionReplacesARun(t *testing.T) {
+	piped := report.Test{Source: report.SourcePipe}
+	file := report.Test{Source: "/b.db"}
+	rejected := report.Report{Kind: report.KindCheck, Failure: "no such file"}
+	for name, c := range map[string]struct {
+		earlier render.RunSummary
+		later   report.Test
+		want    report.Result
+	}{
+		"the same file":                 {asTest(checkOf(damagedDrill(), "b.db", "aaaa"), file, 0), file, report.Passed},
+		"a run of an earlier release":   {asTest(checkOf(damagedDrill(), "b.db", "bbbb"), report.Test{}, 0), file, report.Failed},
+		"two runs of earlier releases":  {asTest(checkOf(damagedDrill(), "b.db", "bbbb"), report.Test{}, 0), report.Test{}, report.Failed},
+		"the same backup from a pipe":   {asTest(checkOf(damagedDrill(), "-", "bbbb"), piped, 0), piped, report.Passed},
+		"another backup from a pipe":    {asTest(checkOf(damagedDrill(), "-", "aaaa"), piped, 0), piped, report.Failed},
+		"a failure at the same time":    {asTest(checkOf(damagedDrill(), "b.db", "aaaa"), file, 1), file, report.Failed},
+		"a corrected command line":      {asTest(rejected, report.Test{Partial: true}, 0), file, report.Passed},
+		"a backup that was missing":     {asTest(rejected, report.Test{Partial: true, Source: "/b.db"}, 0), file, report.Passed},
+		"a backup that is still absent": {asTest(rejected, report.Test{Partial: true, Source: "/a.db"}, 0), file, report.NoVerdict},
+	} {
+		h := render.NewHistory(".drill", 0, []render.RunSummary{c.earlier, asTest(checkOf(intactDrill(), "b.db", "bbbb"), c.later, 1)})
+		if h.Result != c.want {
+			t.Errorf("%s: got %s, want %s:\n%s", name, h.Result, c.want, rendered(t, func(w io.Writer) error { return render.WriteHistory(w, h) }))
+		}
+	}
+}
