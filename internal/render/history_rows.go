@@ -142,7 +142,7 @@ func (row testRow) Time() string {
 	}
 	measured, unknown := report.Measure(*r, report.TargetRTO)
 	switch {
-	case row.NotRun || onlyCompares(*r):
+	case onlyCompares(*r):
 		return ""
 	case report.TimesGap(*r) && (unknown == "" || report.GapUpperBound(*r) > 0):
 		return "writes paused for " + timeAnswer(*r).Short
@@ -160,8 +160,6 @@ func (row testRow) Time() string {
 func (row testRow) Loss() string {
 	r := row.Run.report
 	switch {
-	case row.NotRun:
-		return ""
 	case r != nil && r.Backup != nil && r.Backup.Taken != nil && r.Backup.Canary == "":
 		return "taken by the test"
 	case r != nil && r.Backup != nil:
@@ -199,7 +197,7 @@ func (row testRow) Reason() string {
 
 // Targets returns the targets of the latest run, without the missed ones, which Reason lists.
 func (row testRow) Targets() []report.Target {
-	if row.Run.report == nil || row.NotRun {
+	if row.Run.report == nil {
 		return nil
 	}
 	return slices.DeleteFunc(userTargets(*row.Run.report), func(t report.Target) bool { return t.Result() == report.Failed })
@@ -209,7 +207,7 @@ func (row testRow) Targets() []report.Target {
 func (row testRow) Facts() []Fact {
 	run := row.Run
 	facts := []Fact{{Label: "size", Value: formatOr(run.Size, human.Size, "")}, {Label: "keys", Value: formatOr(run.Keys, formatValue, "")}}
-	if !row.NotRun && !run.At.IsZero() {
+	if !run.At.IsZero() {
 		facts = slices.Insert(facts, 0, Fact{Label: "tested", Value: formatMinute(run.At)})
 	}
 	if run.hasOwnBackup() && row.Test.Source != report.SourcePipe && !strings.Contains(row.Name, row.Test.Source) {
