@@ -62,7 +62,7 @@ func (d *drawnDirectory) check(err error) {
 // draw returns an earlier test, or one that differs from it in a single setting.
 func (d *drawnDirectory) draw() drawnTest {
 	test := drawnTest{subject: drawnSubjects[d.rand.IntN(len(drawnSubjects))]}
-	if len(d.asked) > 0 && d.rand.IntN(5) > 0 {
+	if len(d.asked) > 0 && d.rand.IntN(3) > 0 {
 		test = d.asked[d.rand.IntN(len(d.asked))]
 	}
 	settings := []*int{&test.cluster, &test.members, &test.etcd, &test.target, &test.label, &test.verify}
@@ -186,11 +186,18 @@ func TestSummaryIsNeverGreenerThanItsRuns(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 0))
 			d := &drawnDirectory{t: t, rand: random, home: t.TempDir(), now: time.Unix(1.8e9, 0), want: map[drawnTest]string{}}
 			passRate := []int{50, 90}[random.IntN(2)]
-			for range 1 + random.IntN(10) {
-				if test := d.draw(); random.IntN(6) == 0 {
+			for range 1 + random.IntN(6) {
+				test := d.draw()
+				if random.IntN(6) == 0 {
 					d.drill(test, passRate)
-				} else {
-					d.run(test, passRate, random.IntN(10) == 0)
+					continue
+				}
+				isOld := random.IntN(8) == 0
+				d.run(test, passRate, isOld)
+				if random.IntN(2) == 0 { // the same for the other cluster
+					test.cluster ^= 1
+					d.asked = append(d.asked, test)
+					d.run(test, passRate, isOld)
 				}
 			}
 			d.expectSummary()
