@@ -180,7 +180,7 @@ func (d *drawnDirectory) drill(test drawnTest, passRate int) {
 
 func TestSummaryIsNeverGreenerThanItsRuns(t *testing.T) {
 	t.Parallel()
-	first, last := etcdtest.SeedsOr(t, "1-12")
+	first, last := etcdtest.Seeds(t)
 	for seed := first; seed <= last; seed++ {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 0))
