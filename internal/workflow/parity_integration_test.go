@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"path/filepath"
 	"reflect"
 	"regexp"
 	"slices"
@@ -123,10 +122,14 @@ func factsOfRun(t *testing.T, s spec.Spec) map[string]bool {
 		}
 	}
 	for _, requirement := range required {
+		slices.Sort(requirement.Subjects) // a replacement is listed last
 		add("required: %s %s", requirement.Check, runtest.Must(json.Marshal(requirement))(t))
 	}
-	if result.Plan != nil && result.Plan.Route == string(recovery.RouteSeed) && hasPromoted(t, artifacts.Folder(opts.Folder)) {
-		add("a learner was promoted")
+	if result.Plan != nil && result.Plan.Route == recovery.RouteSeed.Text() {
+		log := runtest.Must(os.ReadFile(artifacts.Folder(opts.Folder).EtcdLog("m1-g2")))(t) // of the restored member
+		if bytes.Contains(log, []byte(`"promote member"`)) {
+			add("a learner was promoted")
+		}
 	}
 	if evidence.Probes != nil {
 		add("probes: %v", evidence.Probes.Done)
@@ -146,13 +149,6 @@ func factsOfRun(t *testing.T, s spec.Spec) map[string]bool {
 	}
 	addReportFacts(t, result, add)
 	return facts
-}
-
-// hasPromoted reports whether a member of the run has logged a promotion.
-func hasPromoted(t *testing.T, dir artifacts.Folder) bool {
-	return slices.ContainsFunc(runtest.Must(filepath.Glob(dir.EtcdLog("*")))(t), func(path string) bool {
-		return bytes.Contains(runtest.Must(os.ReadFile(path))(t), []byte(`"promote member"`))
-	})
 }
 
 // addReportFacts adds the plan, the warnings, the parts of the time and the fields of a report.
@@ -179,7 +175,10 @@ func addReportFacts(t *testing.T, result report.Report, add func(string, ...any)
 	if err := json.Unmarshal(runtest.Must(json.Marshal(result))(t), &fields); err != nil {
 		t.Fatal(err)
 	}
-	delete(fields, "specWarnings") // they describe the request, not the run
+	// These fields describe the request, not the run.
+	delete(fields, "specWarnings")
+	delete(fields, "titleParts")
+	delete(fields, "test")
 	for name, value := range fields {
 		add("field: %s", name)
 		var inner map[string]json.RawMessage
