@@ -63,7 +63,7 @@ func runScript(script string) {
 		"drill": func(ts *testscript.TestScript, _ bool, args []string) {
 			err := ts.Exec("etcd-drill", args[1:]...)
 			got := 0
-			if exit := (*exec.ExitError)(nil); errors.As(err, &exit) {
+			if exit, ok := errors.AsType[*exec.ExitError](err); ok {
 				got = exit.ExitCode()
 			} else if err != nil {
 				ts.Fatalf("%v", err)

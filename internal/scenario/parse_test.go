@@ -13,8 +13,8 @@ func file(steps, others string) string {
 
 func expectMistake(t *testing.T, text string, err error, line int, part string) {
 	t.Helper()
-	var got *Error
-	if !errors.As(err, &got) || got.Line != line || !strings.Contains(got.Text, part) {
+	got, ok := errors.AsType[*Error](err)
+	if !ok || got.Line != line || !strings.Contains(got.Text, part) {
 		t.Errorf("%q: got %v, want a mistake on line %d with %q", text[:min(len(text), 200)], err, line, part)
 	}
 }

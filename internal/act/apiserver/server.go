@@ -200,7 +200,7 @@ func (s *Server) WaitReady(ctx context.Context, timeout time.Duration, diagnose 
 			return await.Permanent(s.exitError())
 		}
 		err := s.checkReady(ctx)
-		if notReady := new(NotReadyError); errors.As(err, &notReady) {
+		if notReady, ok := errors.AsType[*NotReadyError](err); ok {
 			for _, check := range diagnose {
 				if reason := check(ctx, notReady); reason != nil {
 					return await.Permanent(reason)

@@ -180,8 +180,8 @@ func ExplainLimit(err error) error {
 
 // Exhausted reports whether a system call failed because the machine ran out of a resource.
 func Exhausted(err error) bool {
-	var errno syscall.Errno
-	return errors.As(err, &errno) && slices.Contains([]syscall.Errno{
+	errno, ok := errors.AsType[syscall.Errno](err)
+	return ok && slices.Contains([]syscall.Errno{
 		syscall.ENOMEM, syscall.EMFILE, syscall.ENFILE, syscall.EAGAIN, syscall.ENOLCK, syscall.EFBIG, syscall.ENOSPC, syscall.EDQUOT,
 	}, errno)
 }

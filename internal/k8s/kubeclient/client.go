@@ -68,8 +68,8 @@ func statusError(response *http.Response, text []byte) error {
 
 // IsStatus reports whether an error wraps a StatusError with this code.
 func IsStatus(err error, code int) bool {
-	var status *StatusError
-	return errors.As(err, &status) && status.Code == code
+	status, ok := errors.AsType[*StatusError](err)
+	return ok && status.Code == code
 }
 
 // Get sends a GET request and decodes the JSON response into result.
