@@ -59,11 +59,10 @@ func TestLastReleasesProgramsCompile(t *testing.T) {
 		}
 	}
 	write("promised/promised.go", readText(t, "api/testdata/promised.go"))
-	write("go.mod", readText(t, "go.mod"))
-	write("go.sum", readText(t, "go.sum"))
-	run(dir, "go", "mod", "edit", "-module", "example.com/consumer",
-		"-require", module+"@v0.0.0", "-replace", module+"="+root,
-		"-require", module+"/fixture@v0.0.0", "-replace", module+"/fixture="+root+"/fixture")
+	write("go.mod", "module example.com/consumer\n")
+	t.Setenv("GOWORK", filepath.Join(dir, "go.work")) // unlike a replacement, a workspace lets Go reuse the compiled packages
+	run(dir, "go", "work", "init", ".", root, filepath.Join(root, "fixture"))
+	run(dir, "go", "mod", "edit", "-go", captures(`(?m)^go (\S+)`, readText(t, "go.mod"))[0])
 
-	run(dir, "go", "list", "-mod=mod", "-test", "-export", "./...") // compiles, but does not link
+	run(dir, "go", "list", "-test", "-export", "./...") // compiles, but does not link
 }
