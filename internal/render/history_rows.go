@@ -22,7 +22,8 @@ type testClass struct {
 func (entry RunSummary) class() testClass {
 	const (
 		targets = " It also met any targets that its row lists."
-		loss    = " Writes that the cluster accepted after the backup was taken can still be lost, and the last column counts them."
+		loss    = " Writes that the cluster accepted after the backup was taken can still be lost, and the last column counts them. " +
+			"They fail a test only if it has a target for them."
 	)
 	r := cmp.Or(entry.report, &report.Report{})
 	switch {
