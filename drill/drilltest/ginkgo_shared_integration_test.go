@@ -17,6 +17,35 @@ import (
 	"github.com/etcd-drill/etcd-drill/drill/drilltest"
 )
 
+// describeCleanups adds the specs of runUserSuite that use their cluster after their body has ended.
+func describeCleanups(spec drill.Spec) {
+	ginkgo.Describe("an outer AfterEach", func() {
+		var etcd *drilltest.Cluster
+		ginkgo.AfterEach(func() { etcd.Member("m1") })
+		ginkgo.Describe("around a container", ginkgo.Ordered, func() {
+			ginkgo.BeforeAll(func(ctx ginkgo.SpecContext) {
+				etcd = drilltest.Start(drilltest.WithContext(ctx, ginkgo.GinkgoTB()), spec)
+			})
+			ginkgo.It("ends", func() {})
+		})
+	})
+	ginkgo.It("hangs in its own function", func(ctx ginkgo.SpecContext) {
+		timed, expire := context.WithCancel(ctx)
+		defer expire()
+		etcd := drilltest.Start(drilltest.WithContext(timed, ginkgo.GinkgoTB()), spec)
+		ginkgo.DeferOnFailure(func(ctx context.Context) {
+			_, err := etcd.Member("m1").Health(ctx)
+			fmt.Println("the member's error:", err)
+		})
+		etcd.UseBackup(func(ctx context.Context, _ clientv3.Config, _ string) error {
+			expire()
+			<-ctx.Done()
+			return ctx.Err()
+		})
+		etcd.Backup()
+	})
+}
+
 // describeSharedClusters adds the specs of runUserSuite whose cluster outlasts a spec or an attempt.
 func describeSharedClusters(spec drill.Spec) {
 	var etcd *drilltest.Cluster
@@ -60,28 +89,7 @@ func describeSharedClusters(spec drill.Spec) {
 			ginkgo.Skip("only at night")
 		})
 	})
-	ginkgo.Describe("an outer AfterEach", func() {
-		ginkgo.AfterEach(func() { etcd.Member("m1") })
-		ginkgo.Describe("around a container", ginkgo.Ordered, func() {
-			ginkgo.BeforeAll(start)
-			ginkgo.It("ends", func() {})
-		})
-	})
-	ginkgo.It("hangs in its own function", func(ctx ginkgo.SpecContext) {
-		timed, expire := context.WithCancel(ctx)
-		defer expire()
-		etcd = drilltest.Start(drilltest.WithContext(timed, ginkgo.GinkgoTB()), spec)
-		ginkgo.DeferOnFailure(func(ctx context.Context) {
-			_, err := etcd.Member("m1").Health(ctx)
-			fmt.Println("the member's error:", err)
-		})
-		etcd.UseBackup(func(ctx context.Context, _ clientv3.Config, _ string) error {
-			expire()
-			<-ctx.Done()
-			return ctx.Err()
-		})
-		etcd.Backup()
-	})
+	describeCleanups(spec)
 	ginkgo.Describe("lossy once", func() {
 		ginkgo.BeforeEach(ginkgo.OncePerOrdered, start)
 		ginkgo.Describe("per container", ginkgo.Ordered, func() { ginkgo.It("loses its data", loseData) })

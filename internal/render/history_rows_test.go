@@ -61,7 +61,10 @@ func TestPageDescribesEachTest(t *testing.T) {
 			runs: []render.RunSummary{asTest(lossy, rehearsal, 0)},
 			want: []string{"28 writes (last 3", "Your own backups were not tested"},
 		},
-		"a recovery that never ends":         {runs: []render.RunSummary{asTest(unrecovered, rehearsal, 0)}, want: []string{"not recovered after 45"}},
+		"a recovery that never ends": {
+			runs: []render.RunSummary{asTest(unrecovered, rehearsal, 0)},
+			want: []string{"not recovered after 45"},
+		},
 		"a backup that was rejected at once": {runs: []render.RunSummary{asTest(rejected, report.Test{}, 0)}, want: []string{"a.db", ">2h"}},
 		"an interrupted run": {
 			runs:     []render.RunSummary{asTest(report.Report{Failure: "context canceled", Stopped: "interrupted"}, rehearsal, 0)},

@@ -24,7 +24,7 @@ func TestLoadingEndsWithAQuorum(t *testing.T) {
 			peer := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 				select {
 				case <-load:
-					fmt.Fprint(w, c.list)
+					_, _ = fmt.Fprint(w, c.list) // the client notices a short response
 				case <-r.Context().Done():
 				}
 			}))

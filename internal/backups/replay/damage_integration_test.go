@@ -217,7 +217,7 @@ func (o *oracle) checkStart(t *testing.T, starts func(t *testing.T, dataDir stri
 	if !layout.HasWAL() {
 		return false // etcd would create or join a cluster, depending on its settings
 	}
-	worker := withTools(t, Options{}, nil).Worker
+	worker := withTools(Options{}, nil).Worker
 	files, err := memberfiles.Read(layout, func(path string) (recovery.Source, error) { return offline.Examine(t.Context(), worker, path) })
 	check(t, err)
 	answer, reason := files.WouldStart()

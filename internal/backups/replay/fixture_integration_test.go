@@ -50,7 +50,7 @@ func overwrite(t *testing.T, dir, text string, with []byte) string {
 func replayed(t testing.TB, o Options, paths ...string) (Result, error) {
 	t.Helper()
 	o.Output = filepath.Join(t.TempDir(), "out.db")
-	result, err := Run(t.Context(), withTools(t, o, paths))
+	result, err := Run(t.Context(), withTools(o, paths))
 	entries, _ := os.ReadDir(filepath.Dir(o.Output))
 	if want := map[bool]int{true: 1}[err == nil]; len(entries) != want {
 		t.Errorf("got the files %v after the error %v", entries, err)
@@ -58,7 +58,7 @@ func replayed(t testing.TB, o Options, paths ...string) (Result, error) {
 	return result, err
 }
 
-func withTools(t testing.TB, o Options, paths []string) Options {
+func withTools(o Options, paths []string) Options {
 	etcd := linked.Etcd()
 	o.Paths = paths
 	o.Etcd = cmp.Or(o.Etcd, Etcd{Etcd: etcd.Program, Etcdutl: etcd.Program, Version: etcd.Version})

@@ -10,7 +10,7 @@ import (
 
 func listed(t *testing.T, o Options, base, l raftLog) Result {
 	t.Helper()
-	result, err := Run(t.Context(), withTools(t, o, []string{backupOf(t, base), stopped(t, 1, l, l.last())}))
+	result, err := Run(t.Context(), withTools(o, []string{backupOf(t, base), stopped(t, 1, l, l.last())}))
 	check(t, err)
 	return result
 }

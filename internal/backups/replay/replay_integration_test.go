@@ -264,7 +264,7 @@ func TestResultDescribesTheRealClusterAndCanBeReplayedAgain(t *testing.T) {
 	if a, b := dump(t, once.File), dump(t, twice.File); !slices.Equal(a, b) {
 		t.Errorf("one replay gives\n%s\nbut two give\n%s", strings.Join(a, "\n"), strings.Join(b, "\n"))
 	}
-	worker := withTools(t, Options{}, nil).Worker
+	worker := withTools(Options{}, nil).Worker
 	source, err := offline.Check(t.Context(), worker, recovery.SavedSnapshot, once.File)
 	check(t, err)
 	var names []string
@@ -278,7 +278,7 @@ func TestResultDescribesTheRealClusterAndCanBeReplayedAgain(t *testing.T) {
 	if info, err := os.Stat(once.File); err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("got %v and %v, want a private file", info, err)
 	}
-	if _, err := Run(t.Context(), withTools(t, Options{Output: once.File}, []string{dir})); !errors.Is(err, fs.ErrExist) {
+	if _, err := Run(t.Context(), withTools(Options{Output: once.File}, []string{dir})); !errors.Is(err, fs.ErrExist) {
 		t.Errorf("got %v for an existing file", err)
 	}
 }
@@ -288,7 +288,7 @@ func TestListedLastDeletionCanBeUndone(t *testing.T) {
 	t.Parallel()
 	l := newLog().put("a", "b").request(deleteRequest("a", "c"))
 	dir := stopped(t, 1, l, l.last()-1)
-	listing, err := Run(t.Context(), withTools(t, Options{}, []string{dir}))
+	listing, err := Run(t.Context(), withTools(Options{}, []string{dir}))
 	check(t, err)
 	if len(listing.Deletions) != 1 || !listing.IncludesDoubtful || listing.Complete {
 		t.Fatalf("got %+v, want one deletion, and an entry in doubt", listing)
@@ -364,7 +364,7 @@ func TestListingSurvivesCompactions(t *testing.T) {
 			deleteRequest("/registry/services/specs/shop/s", ""),
 			deleteRequest("/registry/namespaces/shop", ""),
 		).put("later").request(&pb.InternalRaftRequest{Compaction: &pb.CompactionRequest{Revision: 13}}).put("last")
-	result, err := Run(t.Context(), withTools(t, Options{}, []string{stopped(t, 1, l, l.last())}))
+	result, err := Run(t.Context(), withTools(Options{}, []string{stopped(t, 1, l, l.last())}))
 	check(t, err)
 	var got []string
 	for _, d := range result.Deletions {

@@ -83,7 +83,7 @@ func TestMemberAppendsAndPurgesDuringTheReplay(t *testing.T) {
 	later := l.put("c")
 	running := newWAL(t, 1, 7).save(l, l.last())
 	defer running.stop()
-	o := withTools(t, Options{Output: filepath.Join(t.TempDir(), "odd name;'\n.db")}, []string{running.dir})
+	o := withTools(Options{Output: filepath.Join(t.TempDir(), "odd name;'\n.db")}, []string{running.dir})
 	purged := false
 	o.Progress = func(step string) {
 		if step == "applying the entries" {
@@ -114,7 +114,7 @@ func TestCompactionRejectsALaterTransaction(t *testing.T) {
 	const want = 4 // only the first transaction creates a revision
 	dir := stopped(t, 1, l, l.last())
 	for _, output := range []string{"", filepath.Join(t.TempDir(), "out.db")} {
-		if result, err := Run(t.Context(), withTools(t, Options{Output: output}, []string{dir})); err != nil || result.Revision != want {
+		if result, err := Run(t.Context(), withTools(Options{Output: output}, []string{dir})); err != nil || result.Revision != want {
 			t.Errorf("output %q: got revision %d and error %v, want revision %d", output, result.Revision, err, want)
 		}
 	}

@@ -92,7 +92,7 @@ func TestLaterBackupIsAWitness(t *testing.T) {
 	t.Parallel()
 	l := soleVoter().put("a", "b", "c")
 	dir := backupsOf(t, l[:3], l[:4])
-	result, err := Run(t.Context(), withTools(t, Options{}, []string{dir, stopped(t, 1, l, l.last())}))
+	result, err := Run(t.Context(), withTools(Options{}, []string{dir, stopped(t, 1, l, l.last())}))
 	if want := []Witness{{filepath.Join(dir, "2.db"), 3}}; err != nil || !slices.Equal(result.CheckedAgainst, want) {
 		t.Errorf("got %+v and %v, want a check against %v", result, err, want)
 	}

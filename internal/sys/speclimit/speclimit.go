@@ -1,5 +1,5 @@
-// Package speclimit gives a Ginkgo suite a time after which it starts no further spec. Unlike Ginkgo's --timeout, reaching it is no failure,
-// and the running specs finish. Only the tests of make soak use it.
+// Package speclimit gives a Ginkgo suite a time after which it starts no further spec. Unlike Ginkgo's --timeout, reaching it is no
+// failure, and the running specs finish. Only the tests of make soak use it.
 package speclimit
 
 import (
