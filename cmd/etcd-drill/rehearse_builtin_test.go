@@ -147,13 +147,13 @@ func TestFilesWithMistakesAreSkippedWhereTheyCannotRun(t *testing.T) {
 	}
 	refusals := specOf(builtin.Files(), "refusals.yaml", "")
 	corrupt := func(command string) spec.Spec {
-		return specOf(builtin.RecoveryFiles(), "corrupt-backup.yaml", command)
+		return spec.Derived(specOf(builtin.RecoveryFiles(), "corrupt-backup.yaml", command))
 	}
 	for _, c := range []struct{ got, want string }{
 		{reasonToSkip(refusals, explore.Machine{Runtime: "kube"}), "--runtime kube cannot run the step start"},
 		{reasonToSkip(refusals, explore.Machine{Runtime: "docker"}), ""},
-		{reasonToSkipOwnCode(corrupt(""), false), "needs --restore-command"},
-		{reasonToSkipOwnCode(corrupt("./restore.sh"), false), ""},
+		{spec.ReasonToSkipOwnCode(corrupt(""), false), "needs --restore-command"},
+		{spec.ReasonToSkipOwnCode(corrupt("./restore.sh"), false), ""},
 	} {
 		if !strings.Contains(c.got, c.want) || (c.got == "") != (c.want == "") {
 			t.Errorf("got the reason %q; want %q", c.got, c.want)

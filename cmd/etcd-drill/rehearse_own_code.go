@@ -3,13 +3,11 @@ package main
 import (
 	"cmp"
 	"context"
-	"fmt"
 
 	"github.com/spf13/pflag"
 
 	"github.com/etcd-drill/etcd-drill/internal/act/ownrecovery"
 	"github.com/etcd-drill/etcd-drill/internal/hunt/explore"
-	"github.com/etcd-drill/etcd-drill/internal/scenario"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/scenarios/builtin"
 )
@@ -29,25 +27,8 @@ func (r *rehearseCommand) planOwnCodeSuite(ctx context.Context, flags *pflag.Fla
 // ownCodeScenarios returns the selected files of ownCodeSuite. hasFixedSize is set if the user's code supports only --members.
 func ownCodeScenarios(selected string, hasFixedSize bool) (scenarioSet, error) {
 	files, err := builtinScenarios(builtin.RecoveryFiles(), ownCodeSuite, selected)
-	skip := func(s spec.Spec, _ explore.Machine) string { return reasonToSkipOwnCode(s, hasFixedSize) }
+	skip := func(s spec.Spec, _ explore.Machine) string { return spec.ReasonToSkipOwnCode(s, hasFixedSize) }
 	return scenarioSet{files: files, skip: skip}, err
-}
-
-// reasonToSkipOwnCode returns why a file of ownCodeSuite cannot apply to the user's code, or "" if it runs.
-func reasonToSkipOwnCode(s spec.Spec, hasFixedSize bool) string {
-	parsed, _ := spec.ParseScenario(s) // the spec has been checked
-	for _, step := range parsed.Steps {
-		corrupts := step.Verb == scenario.RestoreCorrupt
-		switch {
-		case corrupts && s.RestoreCommand == "":
-			return "it needs --restore-command"
-		case step.Verb == scenario.Backup && step.Place == scenario.KeptPlace && s.BackupCommand == "":
-			return "it needs --backup-command"
-		case hasFixedSize && (corrupts && s.Members > 1 || step.Verb == scenario.Restore && step.Target != nil):
-			return fmt.Sprintf("it restores a different number of members than --members %d", s.Members)
-		}
-	}
-	return ""
 }
 
 // checkOwnCommands returns an error if a scenario could not run the user's commands.

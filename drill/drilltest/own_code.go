@@ -13,7 +13,7 @@ import (
 
 // RestoreRequest asks your code to restore one member. Its fields correspond to the flags of etcdutl snapshot restore.
 type RestoreRequest struct {
-	// Backup is the directory that your backup function has filled. Without UseBackup, it is a snapshot file.
+	// Backup is the directory that your backup function has filled. Without such a function, it is a snapshot file.
 	Backup string
 	// DataDir is the data directory to fill. It does not exist yet, but its parent does, and can hold temporary files.
 	DataDir string
@@ -37,15 +37,15 @@ type RestoreRequest struct {
 // Endpoint and CertificateFiles. See https://github.com/etcd-drill/etcd-drill/blob/main/docs/own-recovery.md.
 func (c *Cluster) UseBackup(save func(ctx context.Context, member clientv3.Config, dir string) error) {
 	c.t.Helper()
-	run := func(ctx context.Context, _ string, r ownrecovery.BackupRequest) error {
+	code := backupCode(func(ctx context.Context, member clientv3.Config, dir string) error {
 		defer c.lend()()
-		return save(ctx, r.Member, r.Dir)
-	}
+		return save(ctx, member, dir)
+	})
 	c.step("UseBackup", func(context.Context) error {
 		if save == nil {
 			return errNilFunction
 		}
-		return c.cluster.UseBackup(ownrecovery.Code[ownrecovery.BackupRequest]{Name: "your backup function", Run: run})
+		return c.cluster.UseBackup(code)
 	})
 }
 
@@ -55,16 +55,40 @@ func (c *Cluster) UseBackup(save func(ctx context.Context, member clientv3.Confi
 // A copied database and a replay are still restored with etcdutl. restore may call the same methods as the function of UseBackup.
 func (c *Cluster) UseRestore(restore func(ctx context.Context, r RestoreRequest) error) {
 	c.t.Helper()
-	run := func(ctx context.Context, _ string, r ownrecovery.RestoreRequest) error {
+	code := restoreCode(func(ctx context.Context, r RestoreRequest) error {
 		defer c.lend()()
-		return restore(ctx, RestoreRequest(r))
-	}
+		return restore(ctx, r)
+	})
 	c.step("UseRestore", func(context.Context) error {
 		if restore == nil {
 			return errNilFunction
 		}
-		return c.cluster.UseRestore(ownrecovery.Code[ownrecovery.RestoreRequest]{Name: "your restore function", Run: run})
+		return c.cluster.UseRestore(code)
 	})
+}
+
+// functions are the user's backup and restore functions. Each may be nil.
+type functions struct {
+	backup  *ownrecovery.Code[ownrecovery.BackupRequest]
+	restore *ownrecovery.Code[ownrecovery.RestoreRequest]
+}
+
+func backupCode(save func(context.Context, clientv3.Config, string) error) ownrecovery.Code[ownrecovery.BackupRequest] {
+	return ownrecovery.Code[ownrecovery.BackupRequest]{
+		Name: "your backup function",
+		Run: func(ctx context.Context, _ string, r ownrecovery.BackupRequest) error {
+			return save(ctx, r.Member, r.Dir)
+		},
+	}
+}
+
+func restoreCode(restore func(context.Context, RestoreRequest) error) ownrecovery.Code[ownrecovery.RestoreRequest] {
+	return ownrecovery.Code[ownrecovery.RestoreRequest]{
+		Name: "your restore function",
+		Run: func(ctx context.Context, _ string, r ownrecovery.RestoreRequest) error {
+			return restore(ctx, RestoreRequest(r))
+		},
+	}
 }
 
 var errNilFunction = fmt.Errorf("%w: the function is nil", drill.ErrUsage)

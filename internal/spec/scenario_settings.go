@@ -28,6 +28,18 @@ func WithFileSettings(s Spec) Spec {
 	return s
 }
 
+// WithSettingsMoved is like WithFileSettings, and also removes those settings from the scenario, so that a field that is reset to its
+// default stays so. Each setting must have one line, which becomes blank.
+func WithSettingsMoved(s Spec) Spec {
+	lines := strings.Split(s.Scenario, "\n")
+	for _, setting := range slices.DeleteFunc(s.fileSettings(), IsTarget) {
+		lines[setting.Line-1] = ""
+	}
+	s = WithFileSettings(s)
+	s.Scenario = strings.Join(lines, "\n")
+	return s
+}
+
 func (s Spec) withFileSettings() (Spec, error) {
 	given := s
 	for _, setting := range s.fileSettings() {

@@ -22,7 +22,7 @@ func ScenarioRun(ctx context.Context, s Spec, goals report.Goals) scenario.Run {
 		Members:        s.Members,
 		HasAuth:        s.Auth,
 		HasApplication: s.App != nil,
-		HasOwnRestore:  s.RestoreCommand != "",
+		HasOwnRestore:  s.hasOwnRestore(),
 		Timeout:        timeout,
 		RTO:            goals.RTO,
 		RPO:            goals.RPO,

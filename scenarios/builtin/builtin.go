@@ -1,5 +1,5 @@
 // Package builtin serves etcd-drill itself, and no test needs it. It embeds the scenario files of "rehearse --scenario builtin" (see
-// docs/builtin-suite.md) and of "rehearse --scenario builtin/upgrade" (see docs/upgrade-recovery.md).
+// docs/builtin-suite.md), of builtin/upgrade (see docs/upgrade-recovery.md) and of builtin/recovery (see docs/own-recovery.md).
 package builtin
 
 import (
