@@ -1,11 +1,13 @@
 package drilltest_test
 
 import (
+	"context"
 	"testing"
 	"time"
 
 	"github.com/onsi/ginkgo/v2"
 	"github.com/onsi/gomega"
+	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-drill/etcd-drill/docs/examples/myapp"
 	"github.com/etcd-drill/etcd-drill/drill"
@@ -66,4 +68,19 @@ func ExampleRun() {
 		result := drilltest.Run(t, spec)
 		t.Logf("recovered in %s and lost %d writes", result.RTO.Total, result.Verdict.Loss.Writes)
 	}
+}
+
+// These Ginkgo specs test a pair of functions, each with one of the built-in disasters.
+func ExampleRunRecovery() {
+	// Use your own functions instead.
+	var save func(ctx context.Context, member clientv3.Config, dir string) error
+	var restore func(ctx context.Context, r drilltest.RestoreRequest) error
+
+	var _ = ginkgo.Describe("our recovery", func() {
+		for name, spec := range drilltest.RecoveryScenarios() {
+			ginkgo.It(name, func(ctx ginkgo.SpecContext) {
+				drilltest.RunRecovery(drilltest.WithContext(ctx, ginkgo.GinkgoTB()), spec, save, restore)
+			}, ginkgo.SpecTimeout(5*time.Minute))
+		}
+	})
 }

@@ -12,7 +12,7 @@ func TestThePageShowsTheseFiles(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	starts := map[string]string{"recovery_integration_test.go": "etcd := "}
+	starts := map[string]string{"recovery_nightly_test.go": "func Test"}
 	scripts, _ := filepath.Glob("*.sh") // the pattern is valid
 	for _, name := range scripts {
 		starts[name] = "#!"

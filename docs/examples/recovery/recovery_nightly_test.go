@@ -1,4 +1,4 @@
-//go:build integration
+//go:build integration && nightly
 
 package recovery_test
 
@@ -12,20 +12,15 @@ import (
 	"go.etcd.io/etcd/etcdutl/v3/snapshot"
 	"go.uber.org/zap"
 
-	"github.com/etcd-drill/etcd-drill/drill"
 	"github.com/etcd-drill/etcd-drill/drill/drilltest"
-	"github.com/etcd-drill/etcd-drill/faults"
 )
 
 func TestRecoveryCode(t *testing.T) {
-	etcd := drilltest.Start(t, drill.DefaultSpec())
-	etcd.UseBackup(save)
-	etcd.UseRestore(restore)
-	etcd.StartWorkload()
-	for range 2 { // only a second restore shows a fixed token or a cached backup
-		backup := etcd.Backup()
-		etcd.Inject(faults.Wipe(faults.Quorum))
-		etcd.RestoreWithoutBump(backup)
+	for name, spec := range drilltest.RecoveryScenarios() {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel() // unless your code uses fixed ports or files
+			drilltest.RunRecovery(t, spec, save, restore)
+		})
 	}
 }
 
