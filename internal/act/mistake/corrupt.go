@@ -2,6 +2,7 @@ package mistake
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -9,6 +10,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"unicode/utf8"
 
 	"github.com/etcd-drill/etcd-drill/internal/act/ownrecovery"
@@ -18,12 +20,12 @@ import (
 // Backup is a private copy of a backup, which is a file or a directory.
 type Backup struct {
 	Path string
-	// Largest is the name of a directory's largest file, which is the one that is corrupted. It is empty if the backup is a file.
+	// Largest is the name of a directory's largest file, which is corrupted with its copies. It is empty if the backup is a file.
 	Largest string
 	// IsSnapshot is set if that file is a snapshot with a valid checksum.
 	IsSnapshot bool
 
-	names []string // Largest, and the links to it
+	names []string // Largest, and its copies
 	size  int64
 }
 
@@ -77,25 +79,14 @@ func (b Backup) OnlyPointsToData(data Data) bool {
 	return err == nil && utf8.Valid(content)
 }
 
-// CopyBackup copies a backup to a path that does not exist. A link becomes a copy of its target, so nothing leads back to the original.
+// CopyBackup copies a backup to a path that does not exist. Nothing in the copy leads back to the original, or to any other file.
 func CopyBackup(ctx context.Context, from, to string) (b Backup, err error) {
 	b.Path = to
-	var largest fs.FileInfo
-	err = copyTree(ctx, from, to, func(name string, info fs.FileInfo) {
-		switch {
-		case largest != nil && os.SameFile(info, largest):
-			b.names = append(b.names, name)
-		case info.Size() > b.size:
-			largest = info
-			b.size = info.Size()
-			b.names = []string{name}
-		}
-	})
-	if err != nil {
+	if err := copyDetached(ctx, from, to); err != nil {
 		return b, err
 	}
-	if largest == nil {
-		return b, errors.New("all files of the backup are empty")
+	if b.names, b.size, err = largestFiles(ctx, to); err != nil {
+		return b, err
 	}
 	if b.names[0] != "." {
 		b.Largest = filepath.ToSlash(b.names[0])
@@ -104,9 +95,49 @@ func CopyBackup(ctx context.Context, from, to string) (b Backup, err error) {
 	return b, err
 }
 
+// largestFiles returns the relative names of the largest file and of its copies, because a restore may read any of them. Links are left
+// out, because a bit that is flipped twice is intact.
+func largestFiles(ctx context.Context, root string) (names []string, size int64, _ error) {
+	var largest []fs.FileInfo
+	var paths []string
+	err := filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
+		if err != nil || !entry.Type().IsRegular() {
+			return err
+		}
+		info, err := entry.Info()
+		switch {
+		case err != nil:
+			return err
+		case info.Size() > size:
+			size = info.Size()
+			largest = []fs.FileInfo{info}
+			paths = []string{path}
+		case info.Size() == size && !slices.ContainsFunc(largest, func(other fs.FileInfo) bool { return os.SameFile(info, other) }):
+			largest = append(largest, info)
+			paths = append(paths, path)
+		}
+		return nil
+	})
+	if err != nil || size == 0 {
+		return nil, 0, cmp.Or(err, errors.New("all files of the backup are empty"))
+	}
+	var first string
+	for _, path := range paths {
+		digest, digestErr := ownrecovery.Digest(ctx, path)
+		name, err := filepath.Rel(root, path)
+		if err := errors.Join(digestErr, err); err != nil {
+			return nil, 0, err
+		}
+		if first = cmp.Or(first, digest); digest == first {
+			names = append(names, name)
+		}
+	}
+	return names, size, nil
+}
+
 // CopyTo copies the backup to a path that does not exist, and corrupts that copy unless corrupt is nil.
 func (b Backup) CopyTo(ctx context.Context, to string, corrupt Corruption) error {
-	if err := copyTree(ctx, b.Path, to, func(string, fs.FileInfo) {}); err != nil || corrupt == nil {
+	if err := copyDetached(ctx, b.Path, to); err != nil || corrupt == nil {
 		return err
 	}
 	for _, name := range b.names {
@@ -124,36 +155,6 @@ func (b Backup) CopyTo(ctx context.Context, to string, corrupt Corruption) error
 		}
 	}
 	return nil
-}
-
-// copyTree copies a file or a directory, and calls copied for each file. It keeps the modification times, by which a restore may choose
-// among the files, and the permission to execute them.
-func copyTree(ctx context.Context, from, to string, copied func(name string, info fs.FileInfo)) error {
-	err := fs.WalkDir(os.DirFS(from), ".", func(name string, entry fs.DirEntry, err error) error { // WalkFiles omits empty directories
-		if err != nil || !entry.IsDir() || ctx.Err() != nil { // the backup is a file, or WalkFiles reports the error
-			return context.Cause(ctx)
-		}
-		return os.MkdirAll(filepath.Join(to, name), 0o700)
-	})
-	if err != nil {
-		return err
-	}
-	return ownrecovery.WalkFiles(ctx, from, func(name string) error {
-		source := filepath.Join(from, name)
-		target := filepath.Join(to, name)
-		info, err := os.Stat(source)
-		if err == nil {
-			err = errors.Join(os.MkdirAll(filepath.Dir(target), 0o700), ownrecovery.CopyFile(source, target))
-		}
-		if errors.Is(err, fs.ErrNotExist) { // a background process has renamed the file
-			return nil
-		}
-		if err != nil {
-			return err
-		}
-		copied(name, info)
-		return errors.Join(os.Chmod(target, 0o600|info.Mode()&0o100), os.Chtimes(target, info.ModTime(), info.ModTime()))
-	})
 }
 
 // hasChecksum reports whether a file ends with the SHA-256 of the rest, and has the size from which etcdutl infers that

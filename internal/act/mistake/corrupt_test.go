@@ -51,6 +51,8 @@ func TestCorruptionReachesTheLargestFileUnderEachOfItsNames(t *testing.T) {
 		os.WriteFile(filepath.Join(store, "full.tar"), make([]byte, 100), 0o600),
 		os.WriteFile(filepath.Join(store, "index"), make([]byte, 10), 0o600),
 		os.Symlink(filepath.Join(store, "full.tar"), filepath.Join(store, "latest")),
+		os.WriteFile(filepath.Join(store, "second.tar"), make([]byte, 100), 0o600),
+		os.WriteFile(filepath.Join(store, "unrelated"), bytes.Repeat([]byte{1}, 100), 0o600),
 	)
 	backup, copyErr := CopyBackup(t.Context(), store, filepath.Join(dir, "copy"))
 	corrupt := filepath.Join(dir, "corrupt")
@@ -63,6 +65,7 @@ func TestCorruptionReachesTheLargestFileUnderEachOfItsNames(t *testing.T) {
 	}
 	for path, want := range map[[2]string]int{
 		{corrupt, "full.tar"}: 50, {corrupt, "latest"}: 50, {corrupt, "index"}: 10, {store, "full.tar"}: 100,
+		{corrupt, "second.tar"}: 50, {corrupt, "unrelated"}: 100,
 	} {
 		if size := len(mustRead(t, path[:]...)); size != want {
 			t.Errorf("%s has %d bytes; want %d", filepath.Join(path[:]...), size, want)
