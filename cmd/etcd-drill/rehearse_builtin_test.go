@@ -153,7 +153,7 @@ func TestFilesWithMistakesAreSkippedWhereTheyCannotRun(t *testing.T) {
 		{reasonToSkip(refusals, explore.Machine{Runtime: "kube"}), "--runtime kube cannot run the step start"},
 		{reasonToSkip(refusals, explore.Machine{Runtime: "docker"}), ""},
 		{spec.ReasonToSkipOwnCode(corrupt(""), false), "needs --restore-command"},
-		{spec.ReasonToSkipOwnCode(corrupt("./restore.sh"), false), ""},
+		{spec.ReasonToSkipOwnCode(corrupt("./restore.sh"), true), ""},
 	} {
 		if !strings.Contains(c.got, c.want) || (c.got == "") != (c.want == "") {
 			t.Errorf("got the reason %q; want %q", c.got, c.want)

@@ -49,13 +49,12 @@ func ReasonToSkipOwnCode(s Spec, hasFixedSize bool) string {
 	}
 	parsed, _ := ParseScenario(s) // the file is built in
 	for _, step := range parsed.Steps {
-		corrupts := step.Verb == scenario.RestoreCorrupt
 		switch {
-		case corrupts && !s.hasOwnRestore():
+		case step.Verb == scenario.RestoreCorrupt && !s.hasOwnRestore():
 			return "it needs " + restore
 		case step.Verb == scenario.Backup && step.Place == scenario.KeptPlace && !s.hasOwnBackup():
 			return "it needs " + backup
-		case hasFixedSize && (corrupts && s.Members > 1 || step.Verb == scenario.Restore && step.Target != nil):
+		case hasFixedSize && step.Verb == scenario.Restore && step.Target != nil:
 			return fmt.Sprintf("it restores a different number of members than %s %d", members, s.Members)
 		}
 	}

@@ -4,9 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"time"
 
+	"github.com/etcd-drill/etcd-drill/internal/act/mistake"
 	"github.com/etcd-drill/etcd-drill/internal/act/ownrecovery"
 	"github.com/etcd-drill/etcd-drill/internal/sys/problem"
 )
@@ -53,15 +53,28 @@ func (b namedBackup) awaitDeltas(ctx context.Context, lastWrite time.Time) (whyN
 	return "", err
 }
 
+// hasWriter reports whether a process that the backup's code has left running writes to the backup's directory, unlike gpg's agent. While
+// a member responds, that process gets as much time as for a delta.
+func (e *engine) hasWriter(ctx context.Context, b namedBackup) (bool, error) {
+	if !b.hasProcess {
+		return false, nil
+	}
+	timeout := ownrecovery.DeltaTimeout
+	if len(e.state.Responding()) == 0 {
+		timeout = 0
+	}
+	return ownrecovery.AwaitWrite(ctx, b.source.Path, b.lastChange, timeout)
+}
+
 // freezeBackups replaces each of a stopped cluster's backups that has a process with a copy. The next cluster has the same addresses, so
 // that process could add its writes, and a second restore would no longer get the same backup.
-func (e *engine) freezeBackups(old *oldCluster) {
+func (e *engine) freezeBackups(ctx context.Context, old *oldCluster) {
 	for name, backup := range e.backups {
 		if backup.cluster != old || !backup.hasProcess {
 			continue
 		}
 		frozen := backup.source.Path + "-copy"
-		if os.CopyFS(frozen, os.DirFS(backup.source.Path)) == nil { // a directory with a socket stays in use
+		if mistake.CopyStore(ctx, backup.source.Path, frozen) == nil { // a directory that cannot be copied stays in use
 			backup.frozen = frozen
 			e.backups[name] = backup
 		}
