@@ -33,18 +33,14 @@ func (h *huntFlags) add(flags *pflag.FlagSet) {
 	markAdvanced(flags, "keep-going", "shrink")
 }
 
-// newHunt validates the flags and reads the --known file.
-func (h *huntFlags) newHunt(flags *pflag.FlagSet) (*hunt.Hunt, error) {
+// newHunt validates the flags and the text of the --known file.
+func (h *huntFlags) newHunt(flags *pflag.FlagSet, known string) (*hunt.Hunt, error) {
 	if flags.Changed("shrink") {
 		if err := requirePositive("shrink", h.shrink); err != nil {
 			return nil, err
 		}
 	}
-	text, err := readKnown(flags)
-	if err != nil {
-		return nil, err
-	}
-	entries, err := hunt.ParseKnown([]byte(text), func(name string) bool { return flags.Lookup(name) != nil })
+	entries, err := hunt.ParseKnown([]byte(known), func(name string) bool { return flags.Lookup(name) != nil })
 	if err != nil {
 		return nil, usage(fmt.Errorf("invalid --known: %w", err))
 	}
@@ -143,6 +139,7 @@ func (r *replayer) replayOne(ctx context.Context, s spec.Spec, goals drill.Goals
 	if r.flags.out != "" {
 		opts.Folder = filepath.Join(r.flags.out, "shrink")
 	}
+	s.Known = r.flags.spec.Known // the file may have been a pipe
 	result, err := r.run(ctx, spec.WithOptionalProfile(s), opts)
 	if !hasStarted(result) {
 		return nil, errors.Join(err, context.Cause(ctx))

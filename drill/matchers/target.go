@@ -133,6 +133,9 @@ func explainLoss(result drill.Report, target report.Target) message {
 		problem: fmt.Sprintf("it lost %d", *target.Measured),
 		next:    "Take the backup later, or raise the limit.",
 	}
+	if target.AtLeast {
+		m.problem = fmt.Sprintf("it lost at least %d", *target.Measured)
+	}
 	if result.Scenario != nil && result.Verdict.Witness.HasLedger() {
 		m.next += ` The workload keeps writing, unless you call Do("writes: pause") before the backup.`
 	}

@@ -94,7 +94,7 @@ type Class int
 // The classes of rehearsals.
 const (
 	Clean    Class = iota // it has passed
-	Known                 // all its failures are known
+	Known                 // all its failures are known, or its verdict has accepted them
 	Repeated              // all its other failures have occurred before
 	Reworded              // like Repeated, but one has a new message, of which this rehearsal is the only evidence
 	Fresh                 // it has a failure that is neither known nor has occurred before
@@ -108,7 +108,11 @@ func (h *Hunt) Add(r Rehearsal) (class Class, err error) {
 			return Clean, err
 		}
 	}
+	h.AddAccepted(r.Number, r.Report.Verdict)
 	failures := Failures(r.Report)
+	if len(failures) == 0 && len(r.Report.Verdict.Known) > 0 {
+		return Known, r.writeReplay()
+	}
 	if len(failures) == 0 {
 		return Clean, nil
 	}

@@ -41,11 +41,12 @@ func ResultWithoutTargets(r Report) Result {
 }
 
 // certainlyMissed reports whether a target was missed regardless of what a complete drill would have shown: the recovery had already taken
-// too long when the drill was aborted, a step has missed its expectation, or the backup is too old.
+// too long or lost too much when the drill was aborted, a step has missed its expectation, or the backup is too old.
 func (r Report) certainlyMissed() bool {
 	return slices.ContainsFunc(r.Targets, func(t Target) bool {
 		alreadyTooSlow := t.Name == TargetRTO && r.RTO.AtLeast > 0
-		return t.Result() == Failed && (alreadyTooSlow || t.Name == TargetExpect || LimitsBackupAge(r, t.Name))
+		isCertain := alreadyTooSlow || t.AtLeast || t.Name == TargetExpect || LimitsBackupAge(r, t.Name)
+		return t.Result() == Failed && isCertain
 	})
 }
 
