@@ -64,3 +64,23 @@ func TestATimeoutQuotesTheOutputOfACommand(t *testing.T) {
 		t.Errorf("got %v, want the CodeError %q", err, want)
 	}
 }
+
+func TestNoCallStartsInTheSecondInWhichTheLastOneEnded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const duration = 1200 * time.Millisecond
+		var lastEnd time.Time
+		code := Code[RestoreRequest]{Last: new(Timing), Run: func(context.Context, string, RestoreRequest) error {
+			if time.Now().Unix() == lastEnd.Unix() {
+				t.Error("the call started in the same second")
+			}
+			time.Sleep(duration)
+			lastEnd = time.Now()
+			return errors.New("refused")
+		}}
+		for range 3 {
+			if err := code.Call(t.Context(), time.Minute, "", RestoreRequest{}); err == nil || code.Last.Took() != duration {
+				t.Errorf("got %v after %s, want the code's error after %s", err, code.Last.Took(), duration)
+			}
+		}
+	})
+}
