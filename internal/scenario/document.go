@@ -11,12 +11,16 @@ import (
 	"golang.org/x/text/transform"
 
 	"github.com/etcd-drill/etcd-drill/internal/sys/problem"
+	"github.com/etcd-drill/etcd-drill/internal/sys/yamlfile"
 )
 
 // decode returns the only YAML document in the text.
 func decode(text string) (*yaml.Node, error) {
 	if len(text) > MaxBytes {
 		return nil, &Error{Text: fmt.Sprintf("the file is larger than %d KiB, which is the limit for a scenario", MaxBytes>>10)}
+	}
+	if err := yamlfile.Check([]byte(text)); err != nil {
+		return nil, &Error{Text: err.Error()}
 	}
 	documents, err := documentsOf(text)
 	switch {

@@ -2,6 +2,7 @@ package spec
 
 import (
 	"errors"
+	"strings"
 	"testing"
 
 	. "github.com/onsi/gomega"
@@ -38,4 +39,16 @@ func TestAnEntryIsUnusedOnlyIfNoTestMatchesIt(t *testing.T) {
 	g.Expect(UnusedKnown(s.Known, report.Summary{Drills: []report.Report{{}}})).To(BeEmpty(), "nothing was judged")
 	g.Expect(KnownNotes(s, accepting(1).Verdict)).To(HaveLen(3))
 	g.Expect(KnownNotes(Derived(s), accepting(1).Verdict)).To(BeEmpty())
+}
+
+func TestAHugeListOfKnownFindingsGetsAShortError(t *testing.T) {
+	for name, text := range map[string]string{
+		"one repeated key":   "- kind: ended\n" + strings.Repeat("  reason: r\n", 20_000),
+		"in several entries": strings.Repeat("- {"+strings.Repeat("a, ", 900)+"}\n", 5),
+		"unknown fields":     strings.Repeat("- a: b\n", 1000),
+	} {
+		if _, err := ParseKnown(text); err == nil || len(err.Error()) > 300 {
+			t.Errorf("%s: got %.400v, want a short error", name, err)
+		}
+	}
 }

@@ -9,6 +9,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
+	"github.com/etcd-drill/etcd-drill/internal/sys/yamlfile"
 )
 
 // readTemplate reads a partial pod manifest in YAML or JSON. It returns nil if path is empty. Unknown fields are rejected later, by the API
@@ -18,6 +19,9 @@ func readTemplate(path string) (template fields, err error) {
 		return nil, nil
 	}
 	text, err := bounded.ReadFile(path, bounded.Text)
+	if err == nil {
+		err = yamlfile.Check(text)
+	}
 	if err == nil {
 		err = yaml.UnmarshalStrict(text, &template)
 	}

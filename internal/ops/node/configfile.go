@@ -5,10 +5,9 @@ import (
 	"maps"
 	"strconv"
 
-	"sigs.k8s.io/yaml"
-
 	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
+	"github.com/etcd-drill/etcd-drill/internal/sys/yamlfile"
 )
 
 // transportSecurity is a TLS section of etcd's configuration file.
@@ -38,7 +37,7 @@ func readConfigFile(path string) (settings, error) {
 	}
 	text, err := bounded.ReadFile(path, bounded.Text)
 	if err == nil {
-		err = yaml.Unmarshal(text, &file)
+		err = yamlfile.Unmarshal(text, &file)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("read etcd's configuration file %s: %w", shell.Path(path), err)

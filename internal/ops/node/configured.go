@@ -7,10 +7,10 @@ import (
 	"strings"
 
 	"github.com/dustin/go-humanize/english"
-	"sigs.k8s.io/yaml"
 
 	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
+	"github.com/etcd-drill/etcd-drill/internal/sys/yamlfile"
 )
 
 // Configured lists everything that the member is configured with, so that a different build of etcd can be asked whether it has it.
@@ -90,7 +90,7 @@ func flagOfKey(key string) string {
 func configuredInFile(path string) Configured {
 	var file map[string]any
 	text, _ := bounded.ReadFile(path, bounded.Text) // readConfigFile has reported any error
-	_ = yaml.Unmarshal(text, &file)
+	_ = yamlfile.Unmarshal(text, &file)
 	c := Configured{Others: map[string]string{}}
 	var sections []string
 	for _, key := range slices.Sorted(maps.Keys(file)) {

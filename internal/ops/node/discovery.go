@@ -1,10 +1,9 @@
 package node
 
 import (
-	"sigs.k8s.io/yaml"
-
 	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
+	"github.com/etcd-drill/etcd-drill/internal/sys/yamlfile"
 )
 
 // discoveryFlags lists the flags that make etcd discover its peers, which rules out --initial-cluster (Validate in server/embed/config.go).
@@ -30,7 +29,7 @@ func findDiscovery(flags, variables map[string]word) string {
 func findDiscoveryInFile(path string) string {
 	var file map[string]any
 	text, _ := bounded.ReadFile(path, bounded.Text) // readConfigFile has reported any error
-	_ = yaml.Unmarshal(text, &file)
+	_ = yamlfile.Unmarshal(text, &file)
 	for _, name := range append(discoveryFlags(), "discovery-config") {
 		if value := file[name]; value != nil && value != "" {
 			return name + " in " + shell.Path(path)
