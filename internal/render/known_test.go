@@ -2,11 +2,13 @@ package render_test
 
 import (
 	"io"
+	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/etcd-drill/etcd-drill/internal/render"
 	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/internal/verdict"
 )
 
@@ -17,5 +19,17 @@ func TestAResultNamesTheUnusedKnownEntries(t *testing.T) {
 		if text := rendered(t, func(w io.Writer) error { return write(w, s) }); !strings.Contains(text, "Entry 2 (stale-id): wiped") {
 			t.Errorf("the entry is missing from:\n%s", text)
 		}
+	}
+}
+
+func TestTheEntryForARepeatedIDStatesWhenItIsSafe(t *testing.T) {
+	r := intactDrill()
+	r.Verdict.Outcome = verdict.Damaged
+	r.Verdict.Findings = []verdict.Finding{{Kind: verdict.StaleID, Outcome: verdict.Damaged, Text: "fixed token"}}
+	r.Verdict.Explanation = &verdict.Explanation{Condition: verdict.ConditionOwnCode, Text: "fixed token"}
+	text := rendered(t, func(w io.Writer) error { return render.WriteText(w, r, render.Style{}) })
+	entries, err := spec.ParseKnown(regexp.MustCompile(`- \{.*\}`).FindString(text))
+	if err != nil || len(entries) != 1 || !strings.Contains(text, "safe only if "+entries[0].Reason) {
+		t.Errorf("got %+v and %v, want an entry whose reason is the condition, in:\n%s", entries, err, text)
 	}
 }
