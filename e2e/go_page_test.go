@@ -4,19 +4,16 @@ package e2e
 
 import (
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
-	"github.com/onsi/gomega/gexec"
 )
 
 // An example without an expected output is only compiled, because another spec runs the same steps.
 var _ = Describe("the Go test on a page", func() {
 	DescribeTable("works unchanged in a separate module", func(ctx SpecContext, page, output string) {
-		root := must(filepath.Abs(".."))
 		dir := tempPath("go-page")
 		Expect(os.Mkdir(dir, 0o700)).To(Succeed())
 		code := must(os.ReadFile("../" + page))
@@ -24,19 +21,15 @@ var _ = Describe("the Go test on a page", func() {
 			code = goBlock("../"+page, "drill/drilltest")
 		}
 		gomod := regexp.MustCompile(`(?m)^module .*$`).ReplaceAllString(string(must(os.ReadFile("../go.mod"))), "module example.com/recovery")
-		gomod += "\nrequire github.com/etcd-drill/etcd-drill v0.0.0\nreplace github.com/etcd-drill/etcd-drill => " + root + "\n"
-		for name, text := range map[string][]byte{"go.mod": []byte(gomod), "go.sum": must(os.ReadFile("../go.sum")),
-			"recovery_test.go": code} {
+		gomod += "\nrequire github.com/etcd-drill/etcd-drill v0.0.0\n"
+		for name, text := range map[string][]byte{"go.mod": []byte(gomod), "recovery_test.go": code} {
 			Expect(os.WriteFile(filepath.Join(dir, name), text, 0o600)).To(Succeed())
 		}
-		command := exec.CommandContext(ctx, "go", "test", "-mod=mod", "-vet=off", "-ldflags=-s -w", "-count=1", "-v", ".")
+		args := []string{"test", "-vet=off", "-ldflags=-s -w", "-count=1", "-v", "."}
 		if output == "" {
-			command = exec.CommandContext(ctx, "go", "list", "-mod=mod", "-test", "-export", ".") // compiles, but does not link
+			args = []string{"list", "-test", "-export", "."} // compiles, but does not link
 		}
-		command.Dir = dir
-		command.Env = append(os.Environ(), "GOWORK=off", "CGO_ENABLED=0")
-		session := must(gexec.Start(command, GinkgoWriter, GinkgoWriter))
-		Eventually(ctx, session).Should(gexec.Exit(0))
+		session := goInModule(ctx, dir, []string{"CGO_ENABLED=0"}, args...)
 		Expect(string(session.Out.Contents())).To(ContainSubstring(output))
 	},
 		Entry(nil, "docs/ginkgo.md", ""),
