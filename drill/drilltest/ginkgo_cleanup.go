@@ -36,6 +36,11 @@ func (s *session) endWithSpec(ctx context.Context) error {
 	if message := s.end(test); message != "" {
 		return errors.New(message)
 	}
+	// Ginkgo shows only a node's first failure, which may be an assertion in the user's backup or restore function.
+	hidesOurs := spec.State == types.SpecStateFailed && s.failure.Load() != nil && !strings.Contains(spec.Failure.Message, s.dir.reportLine())
+	if hidesOurs && s.writesReport {
+		s.write(s.dir.reportLine())
+	}
 	return nil
 }
 
