@@ -94,6 +94,7 @@ func runUserSuite(t *testing.T) {
 		ginkgo.It("skips its last spec", func() { ginkgo.Skip("only at night") })
 	})
 	describeSharedClusters(spec)
+	describeRecoveryFunctions()
 	gomega.RegisterFailHandler(ginkgo.Fail)
 	ginkgo.RunSpecs(t, "user")
 }
