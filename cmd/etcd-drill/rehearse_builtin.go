@@ -90,8 +90,7 @@ func reasonToSkip(s spec.Spec, machine explore.Machine) string {
 			return err.Error()
 		}
 	}
-	bumps := slices.ContainsFunc(parsed.Steps, func(step scenario.Step) bool { return step.Bump > 0 })
-	if i := slices.IndexFunc(machine.EtcdVersions, etcdversion.LacksBump); bumps && i >= 0 {
+	if i := slices.IndexFunc(machine.EtcdVersions, etcdversion.LacksBump); i >= 0 && spec.HasBump(s) {
 		return fmt.Sprintf("etcd %s cannot bump the revision", machine.EtcdVersions[i])
 	}
 	if i := slices.IndexFunc(machine.EtcdVersions, etcdversion.RefusesAddWhileDown); i >= 0 && addsStrictlyWhileDown(s, parsed.Steps) {
