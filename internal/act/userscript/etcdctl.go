@@ -14,10 +14,11 @@ import (
 
 // WrapEtcdctl returns a script's environment with a PATH whose etcdctl accepts etcd-drill's settings both as variables and as flags. The
 // real etcdctl exits if a flag's variable is also set (pkg/flags/flag.go, verifyEnv), so a wrapper in a new subdirectory of parent unsets
-// the variable first. If no conflict is possible, the environment is returned unchanged.
+// the variable first, unless the script has set it. If no conflict is possible, the environment is returned unchanged.
 func WrapEtcdctl(env []string, parent string) ([]string, error) {
 	var rules strings.Builder
 	for _, flag := range []string{"cacert", "cert", "key"} {
+		env = respell(env, strings.ToUpper(flag))
 		rules.WriteString(unsetRule(env, flag, ""))
 	}
 	// A script that contacts a different cluster must not pass, so this flag has to specify one of the members.
@@ -43,6 +44,19 @@ func WrapEtcdctl(env []string, parent string) ([]string, error) {
 	}
 	env = slices.DeleteFunc(slices.Clone(env), func(variable string) bool { return strings.HasPrefix(variable, "PATH=") })
 	return append(env, "PATH="+dir+string(os.PathListSeparator)+path), nil
+}
+
+// respell gives etcdctl's variable a different spelling of its path than the DRILL_ variable with the same suffix has. That is the only way
+// to notice a script that assigns one to the other.
+func respell(env []string, suffix string) []string {
+	name := "ETCDCTL_" + suffix
+	path := valueIn(env, name)
+	if !filepath.IsAbs(path) || path != valueIn(env, "DRILL_"+suffix) {
+		return env
+	}
+	dir, file := filepath.Split(path)
+	env = slices.DeleteFunc(slices.Clone(env), func(variable string) bool { return strings.HasPrefix(variable, name+"=") })
+	return append(env, name+"="+dir+"./"+file)
 }
 
 // unsetRule returns the shell command that unsets a flag's variable if the arguments have that flag, with a value that starts with prefix.

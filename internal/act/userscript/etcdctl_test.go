@@ -22,7 +22,7 @@ func TestEtcdctlLosesOnlyTheVariablesThatConflict(t *testing.T) {
 	if env, err := WrapEtcdctl(plain, t.TempDir()); err != nil || !slices.Equal(env, plain) {
 		t.Errorf("without variables: got %q, %v; want no change", env, err)
 	}
-	env, err := WrapEtcdctl(append(plain,
+	env, err := WrapEtcdctl(append(plain, "DRILL_CERT=/c",
 		"ETCDCTL_CACERT=/my ca", "ETCDCTL_CERT=/c", "ETCDCTL_KEY=/k", "ETCDCTL_ENDPOINTS=https://m1:1,https://m2:1"), t.TempDir())
 	if err != nil {
 		t.Fatal(err)
@@ -33,6 +33,7 @@ func TestEtcdctlLosesOnlyTheVariablesThatConflict(t *testing.T) {
 		`etcdctl get --cacert=a --cert=b --key c`:            "urls 5",
 		`etcdctl --endpoints https://m2:1`:                   "ca cert key 2",
 		`etcdctl --endpoints https://production:1`:           "ca cert key urls 2",
+		`ETCDCTL_CERT=$DRILL_CERT etcdctl --cert /c`:         "ca cert key urls 2",
 		`ETCDCTL_KEY=/mine etcdctl --key /k`:                 "ca cert key urls 2",
 	} {
 		cmd := exec.CommandContext(t.Context(), "/bin/sh", "-c", command)
