@@ -1,6 +1,7 @@
 package userscript
 
 import (
+	"fmt"
 	"os"
 	"slices"
 	"strings"
@@ -20,6 +21,10 @@ func TestAdviceReplacesEtcdctlHelp(t *testing.T) {
 		output := "before\n" + string(help) + "after\n"
 		if got := LastLines([]byte(output), 20); !slices.Equal(got, want) || !CallsMovedCommand([]byte(output)) {
 			t.Errorf("%s: got %q, want %q", file, got, want)
+		}
+		wrapped := fmt.Sprintf(`fatal: [m1]: FAILED! => {"rc": 1, "stderr": %q, "stdout": ""}`, help)
+		if got := LastLines([]byte(wrapped), 2); !slices.Contains(got, advice) || !CallsMovedCommand([]byte(wrapped)) {
+			t.Errorf("%s in JSON: got %q, want the advice", file, got)
 		}
 		// An etcdctl that still has the command prints its help for a different reason.
 		older := strings.Replace(output, "a given file\n\n", "a given file\n  status  Gets backend snapshot status\n\n", 1)
