@@ -71,12 +71,29 @@ func (b Backup) ChangeValue(data Data) (Corruption, error) {
 
 // OnlyPointsToData reports whether the largest file is a text that is too short to hold the data, such as the name of a file elsewhere.
 func (b Backup) OnlyPointsToData(data Data) bool {
-	const shortestDump, bestCompression = 256, 4
-	if b.size >= max(data.valueBytes/bestCompression, shortestDump) {
+	if data.MayFitIn(b.size) {
 		return false
 	}
 	content, err := bounded.ReadFile(filepath.Join(b.Path, b.names[0]), bounded.Binary)
 	return err == nil && utf8.Valid(content)
+}
+
+// MayFitIn reports whether a backup of the given size is large enough to hold the data.
+func (d Data) MayFitIn(size int64) bool {
+	const shortestDump, bestCompression = 256, 4
+	return size >= max(d.valueBytes/bestCompression, shortestDump)
+}
+
+// SizeOf returns the total size of a backup's files, including those behind links.
+func SizeOf(ctx context.Context, path string) (size int64, _ error) {
+	err := ownrecovery.WalkFiles(ctx, path, func(name string) error {
+		info, err := os.Stat(filepath.Join(path, name))
+		if err == nil {
+			size += info.Size()
+		}
+		return err
+	})
+	return size, err
 }
 
 // CopyBackup copies a backup to a path that does not exist. Nothing in the copy leads back to the original, or to any other file.

@@ -6,10 +6,12 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
 )
 
 // Digests returns the SHA-256 digests of the files that make up a resolved command line: its scripts and playbooks, followed by the
@@ -27,6 +29,15 @@ func Digests(argv []string) (digests []report.ScriptFile) {
 		}
 	}
 	return digests
+}
+
+// Mentions reports whether a resolved command line, or one of its scripts, matches the pattern. That can only explain a result, because
+// the match may be in code that has not run.
+func Mentions(argv []string, pattern *regexp.Regexp) bool {
+	return slices.ContainsFunc(argv, pattern.MatchString) || slices.ContainsFunc(Digests(argv), func(file report.ScriptFile) bool {
+		text, err := bounded.ReadFile(file.Path, bounded.Text)
+		return err == nil && pattern.Match(text)
+	})
 }
 
 // CommandFiles returns the absolute paths of the scripts in a command line or, if there are none, that of its executable.

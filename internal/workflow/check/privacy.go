@@ -7,10 +7,10 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/act/userscript"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/internal/sys/glob"
 	"github.com/etcd-drill/etcd-drill/internal/sys/problem"
@@ -30,18 +30,10 @@ func refuseExposure(s spec.Spec, runtime string, site harness.Site) error {
 		"Remove --tls=false, or use --runtime process")
 }
 
-// tlsError matches what etcd and etcdctl print if a script does not use the run's certificates. It does not match a connection that was
-// merely closed during its handshake.
-var tlsError = regexp.MustCompile(`tls: (?:first record does not look like a TLS handshake|client didn't provide a certificate|` +
-	`bad certificate|bad record MAC|unknown certificate|certificate required|failed to verify|oversized record)|` +
-	`x509: certificate signed by unknown authority|TLS key/cert \(--cert-file, --key-file\) must be provided|` +
-	`KeyFile and CertFile (?:are not presented|must both be present)|(?:ca|member|client)(?:-key)?\.pem: permission denied|` +
-	`conflicting environment variable.*ETCDCTL_(?:CACERT|CERT|KEY)`)
-
-// scannedBytes is how much of the end of a log is searched for a tlsError.
+// scannedBytes is how much of the end of a log is searched for TLS errors.
 const scannedBytes = 4 << 20
 
-// blameTLS returns the reason why a failed script has no verdict, or nil if the logs show no tlsError.
+// blameTLS returns the reason why a failed script has no verdict, or nil if the logs show no TLS error.
 func (c *backupCheck) blameTLS(failure string, logs ...[]byte) error {
 	if c.Drill.Security() == nil {
 		return nil
@@ -51,9 +43,9 @@ func (c *backupCheck) blameTLS(failure string, logs ...[]byte) error {
 		remedy += ", or add --tls=false, which lets other users of this machine read the backup"
 	}
 	for _, log := range logs {
-		if found := tlsError.Find(log); found != nil {
+		if found := userscript.TLSErrors(log); found != nil {
 			err := fmt.Errorf("%s, possibly because the test cluster requires mutual TLS", failure)
-			return problem.Next(problem.Output(err, string(found)), "%s", remedy)
+			return problem.Next(problem.Output(err, found[0]), "%s", remedy)
 		}
 	}
 	return nil

@@ -1,0 +1,89 @@
+package engine
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"regexp"
+
+	"github.com/etcd-drill/etcd-drill/internal/act/mistake"
+	"github.com/etcd-drill/etcd-drill/internal/act/userscript"
+	"github.com/etcd-drill/etcd-drill/internal/compare"
+	"github.com/etcd-drill/etcd-drill/internal/evidence"
+	"github.com/etcd-drill/etcd-drill/internal/sys/filetree"
+	"github.com/etcd-drill/etcd-drill/internal/sys/human"
+	"github.com/etcd-drill/etcd-drill/internal/sys/problem"
+	"github.com/etcd-drill/etcd-drill/internal/verdict"
+	"github.com/etcd-drill/etcd-drill/recovery"
+)
+
+// This file looks at the user's backup and scripts for what explains a result. Nothing here changes a verdict.
+
+// runbookVariable matches the variables with which a runbook finds the members. A restore command does not get them.
+var runbookVariable = regexp.MustCompile(`\bDRILL_(?:MEMBERS\b|m\d+_[A-Z])`)
+
+// withCause returns the error of a restore by the user's code. If that code has not restored the backup, a known cause comes first.
+func (e *engine) withCause(ctx context.Context, err error) error {
+	violation, isWrong := errors.AsType[*evidence.ViolationError](err)
+	if !isWrong || len(violation.Incident.Findings) == 0 || violation.Incident.Findings[0].Kind != verdict.NotRestored {
+		return err
+	}
+	f := violation.Incident.Findings[0]
+	argv := e.drill.RestoreArgv()
+	if cause, next := e.faultOf(ctx, e.history.backup); cause != "" {
+		f = f.Around(cause+"; ", "")
+		f.Do = next
+	} else if argv != nil && (runbookVariable.MatchString(f.Text) || userscript.Mentions(argv, runbookVariable)) {
+		f.Do = "The script uses a runbook's variables. If it restores and starts all members, pass it to --runbook instead of " +
+			"--restore-command. Otherwise: " + f.Do
+	} else {
+		return err
+	}
+	return compare.OwnCallFailure(f.Kind, problem.New(f.Text, f.Parts), f.Do)
+}
+
+// faultOf describes what is visibly wrong with a backup from the user's code, and returns the next step. Both are empty if nothing is.
+func (e *engine) faultOf(ctx context.Context, backup namedBackup) (cause, next string) {
+	if backup.code == "" {
+		return "", ""
+	}
+	next = "Make the backup code save the whole snapshot, and report an error otherwise."
+	if backup.isCommand {
+		next = "Read backup.log in the run directory. " + next
+	}
+	_, err := e.kindOf(ctx, backup)
+	if corrupt, isCorrupt := errors.AsType[*evidence.ViolationError](err); isCorrupt {
+		return corrupt.Incident.Findings[0].Text, next
+	}
+	data, readErr := mistake.ReadData(backup.after.Path, backup.before.RestorePoint)
+	size, sizeErr := mistake.SizeOf(ctx, backup.path())
+	if err == nil || errors.Join(readErr, sizeErr) != nil || data.MayFitIn(size) {
+		return "", ""
+	}
+	return fmt.Sprintf("%s saved only %s, which cannot hold the data", backup.code, human.Plural(size, "byte")),
+		next + " If its files only say where the backup is, look for the cause in the restore."
+}
+
+// kindOf returns the kind of a backup from the user's code, or the error of extractOwnBackup.
+func (e *engine) kindOf(ctx context.Context, backup namedBackup) (recovery.Kind, error) {
+	dir, err := os.MkdirTemp(e.drill.Run().WorkDir(), "extracted-")
+	if err != nil {
+		return "", err
+	}
+	source, err := e.extractOwnBackup(ctx, backup, dir)
+	return source.Kind, errors.Join(err, filetree.ForceRemoveAll(dir))
+}
+
+var dataDirVariable = regexp.MustCompile(`\bDRILL_DATA_DIR\b`)
+
+// noteLiveCopy adds a note if the backup command refers to the member's files, unless it has saved a snapshot.
+func (e *engine) noteLiveCopy(ctx context.Context, backup namedBackup) {
+	if !userscript.Mentions(e.drill.BackupArgv(), dataDirVariable) {
+		return
+	}
+	if kind, err := e.kindOf(ctx, backup); err != nil || kind != recovery.SavedSnapshot {
+		e.drill.Note(backup.code + " uses $DRILL_DATA_DIR. A copy of a running member's files can pass by luck, because etcd may change " +
+			"them during the next copy. `etcdctl snapshot save` is always consistent")
+	}
+}
