@@ -21,7 +21,7 @@ var examples = []string{
 	"restart: {members: all, etcd-flag: [snapshot-count=100, pre-vote=false]}", "restart: {members: m1, etcd-flag: []}",
 	"restore: {name: a, etcd: original}", "recover: {method: replay, etcd: original}",
 	"copy-dir: {name: old, from: [m2, m3]}", "start: {members: m3, data: a, by: restore-alone, expect: split}",
-	"restore-corrupt: a", "backup: {name: a, store: kept}", "restore: {name: a, data: kept}",
+	"restore-corrupt: a", "restore-corrupt: {name: a, data: kept}", "backup: {name: a, store: kept}", "restore: {name: a, data: kept}",
 }
 
 func TestEveryFieldIsPrintedAsItWasRead(t *testing.T) {

@@ -26,7 +26,8 @@ func TestMistakesAreCheckedBeforeTheyRun(t *testing.T) {
 		"copy-dir: c":                              "is still running",
 		"stop: m3; copy-dir: c; restore: c":        "only a start step can use",
 		"stop: m3; copy-db: c; restore-corrupt: c": "has no checksum",
-		"restore-corrupt: c":                       "there is no backup",
+		"backup: a; wipe: all; restore-corrupt: {name: a, data: kept}; restore: a": "no member has data",
+		"restore-corrupt: c": "there is no backup",
 	} {
 		parsed, err := Parse("steps:\n- " + strings.ReplaceAll(steps, "; ", "\n- "))
 		if err == nil {

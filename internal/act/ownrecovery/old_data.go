@@ -3,23 +3,49 @@ package ownrecovery
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
+	"maps"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/etcd-drill/etcd-drill/harness"
-	"github.com/etcd-drill/etcd-drill/internal/sys/glob"
+	"github.com/etcd-drill/etcd-drill/internal/etcdfile/memberfiles"
+	"github.com/etcd-drill/etcd-drill/internal/etcdfile/wal"
 	"github.com/etcd-drill/etcd-drill/internal/testcluster/capability"
+	"github.com/etcd-drill/etcd-drill/recovery"
+	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
 
 // lostAndFound is in every data directory that is the root of an ext4 volume.
 const lostAndFound = "lost+found"
 
-// FillFrom copies the files of a stopped member to the request's directories.
-func (r RestoreRequest) FillFrom(ctx context.Context, disk harness.Disk) error {
+// OldData is the database and the WAL that a member's directories had before a call.
+type OldData struct {
+	request RestoreRequest
+	files   map[string]storedFile // by the name relative to the data directory's parent
+}
+
+// FillFrom gives the request's directories a member's files, as they would be after it had run for a long time.
+func (r RestoreRequest) FillFrom(ctx context.Context, worker offline.Worker, disk harness.Disk) (OldData, error) {
+	if err := r.copyFrom(ctx, disk); err != nil {
+		return OldData{}, err
+	}
+	examine := func(path string) (recovery.Source, error) { return offline.Examine(ctx, worker, path) }
+	files, err := memberfiles.Read(memberfiles.At(r.DataDir, r.WALDir), examine)
+	if err != nil {
+		return OldData{}, err
+	}
+	defer files.Close()
+	if err := files.Age(); err != nil {
+		return OldData{}, err
+	}
+	return r.readOldData(ctx)
+}
+
+func (r RestoreRequest) copyFrom(ctx context.Context, disk harness.Disk) error {
 	lister, ok := disk.(capability.Lister)
 	if !ok {
 		return harness.Unsupported("the runtime cannot list a member's files")
@@ -47,14 +73,51 @@ func (r RestoreRequest) FillFrom(ctx context.Context, disk harness.Disk) error {
 	return os.MkdirAll(filepath.Join(r.DataDir, lostAndFound), 0o700)
 }
 
-// Version identifies the state of the database and the WAL in the request's directories by their files' times.
-func (r RestoreRequest) Version() (version string) {
-	for _, path := range append(glob.In(Directory{RestoreRequest: r}.walDir(), "*.wal"), filepath.Join(r.DataDir, databasePath)) {
-		if info, err := os.Stat(path); err == nil {
-			version += fmt.Sprintln(path, info.ModTime())
+// readOldData describes every database and WAL file in the request's directories, also where etcd does not look.
+func (r RestoreRequest) readOldData(ctx context.Context) (OldData, error) {
+	old := OldData{request: r, files: map[string]storedFile{}}
+	for _, dir := range (Directory{RestoreRequest: r}).Paths() {
+		err := WalkFiles(ctx, dir, func(name string) (err error) {
+			path := filepath.Join(dir, name)
+			if _, isDatabase := memberfiles.Around(path); isDatabase || wal.Newest([]string{name}) != "" {
+				old.files[filepath.Join(filepath.Base(dir), name)], err = readFile(path, math.MaxInt64)
+			}
+			return err
+		})
+		if err != nil {
+			return OldData{}, err
 		}
 	}
-	return version
+	return old, nil
+}
+
+// Change returns what has happened to the old data since FillFrom.
+func (o OldData) Change(ctx context.Context) (Change, error) {
+	now, err := o.request.readOldData(ctx)
+	return changeOf(o.files, now.files), err
+}
+
+// Destroyed returns the old files that are neither in their directories nor next to them, under any name.
+func (o OldData) Destroyed(ctx context.Context) (names []string, _ error) {
+	files, err := readFiles(ctx, filepath.Dir(o.request.DataDir))
+	remaining := slices.Collect(maps.Values(files))
+	for _, name := range slices.Sorted(maps.Keys(o.files)) {
+		if old := o.files[name]; old.size > 0 && !slices.Contains(remaining, old) {
+			names = append(names, name)
+		}
+	}
+	return names, err
+}
+
+// DatabaseName returns the name under which a Change lists the member's database.
+func (r RestoreRequest) DatabaseName() string {
+	return filepath.Join(filepath.Base(r.DataDir), databasePath)
+}
+
+// HasDatabase reports whether there is a database where etcd looks for it.
+func (r RestoreRequest) HasDatabase() bool {
+	_, err := os.Stat(filepath.Join(r.DataDir, databasePath))
+	return err == nil
 }
 
 // isFilled reports whether the data directory, which need not exist, has anything of etcd's.

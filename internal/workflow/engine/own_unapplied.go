@@ -16,6 +16,9 @@ import (
 // servedData returns the data that a member will serve from a directory. If the user's code has run etcd there and has not shut it down,
 // the WAL has requests that the database lacks, and the member applies them when it starts.
 func (h *scenarioHistory) servedData(ctx context.Context, dir ownrecovery.Directory) (recovery.Source, error) {
+	if err := dir.CheckStarts(h.Recovery.Own.Restore); err != nil {
+		return recovery.Source{}, err
+	}
 	if !dir.HasUnappliedRequests() {
 		return dir.Database, nil
 	}
@@ -39,7 +42,9 @@ func (h *scenarioHistory) servedData(ctx context.Context, dir ownrecovery.Direct
 		Worker:             d.Reader().Worker,
 		Progress:           func(string) {},
 	}
-	if _, err := replay.Run(ctx, o); err != nil {
+	if _, err := replay.Run(ctx, o); replay.IsFailure(err) {
+		return recovery.Source{}, dir.Unusable(h.Recovery.Own.Restore, err.Error())
+	} else if err != nil {
 		return recovery.Source{}, fmt.Errorf("apply the WAL that the restore has left for %s: %w", dir.Name, err)
 	}
 	served, err := offline.Check(ctx, o.Worker, recovery.SavedSnapshot, o.Output, offline.InPlace())
