@@ -22,6 +22,10 @@ var _ = Describe("the built-in suite", Label("nightly"), func() {
 		Expect(p.report().Clients.Ordinary).To(BeNil())
 	})
 
+	It("sees why etcd 3.5 refuses to start, which an assertion would hide", func(ctx SpecContext) {
+		processUser().run("rehearse", "--scenario", "builtin/refusals.yaml", "--etcd", "3.5").expectExit(ctx, 0)
+	})
+
 	It("passes an upgrade in place", func(ctx SpecContext) {
 		p := processUser().run("rehearse", "--scenario", "builtin/upgrade/in-place.yaml", "--etcd", "3.6,3.7")
 		p.expectExit(ctx, 0)

@@ -26,7 +26,7 @@ func (r *rehearseCommand) addSettings(flags *pflag.FlagSet) {
 
 // replayEnvironment returns the variables that a replay needs, as NAME=VALUE.
 func (r *rehearseCommand) replayEnvironment() []string {
-	return assertions.Environment(r.assertions, nil)
+	return assertions.Environment(r.assertions, nil, false)
 }
 
 // etcdSettings is the value of --etcd-flag. It collects the settings in the form of Spec.EtcdFlags.

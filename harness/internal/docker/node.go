@@ -57,7 +57,7 @@ func (n *node) Start(ctx context.Context) error {
 			labels:   n.site.labels(map[string]string{labelNode: n.spec.Name}),
 			mounts:   append(n.site.execMounts(), n.memberMount()),
 			args:     n.spec.Args,
-			env:      assertions.Environment(n.site.runtime.cfg.Assertions, n.spec.Args),
+			env:      assertions.Environment(n.site.runtime.cfg.Assertions, n.spec.Args, n.spec.NoAssertions),
 			image:    n.image,
 			hostname: n.spec.Hostname,
 		})

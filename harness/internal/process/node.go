@@ -93,7 +93,7 @@ func (n *node) start(ctx context.Context) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, log.Close()) }() // the child has its own descriptor
-	env := append(environment(), assertions.Environment(n.site.runtime.cfg.Assertions, n.spec.Args)...)
+	env := append(environment(), assertions.Environment(n.site.runtime.cfg.Assertions, n.spec.Args, n.spec.NoAssertions)...)
 	cmd := &exec.Cmd{
 		Path:   n.binary,
 		Args:   append([]string{n.name() + "/etcd"}, args...),

@@ -13,7 +13,7 @@ func TestEnvironment(t *testing.T) {
 		{"lock", "--wal-dir=/wal", "ETCD_VERIFY=lock"},
 		{"storage_wal", "--wal-dir=/wal", ""},
 	} {
-		if got := strings.Join(Environment(c.selected, []string{c.arg}), " "); got != c.want {
+		if got := strings.Join(Environment(c.selected, []string{c.arg}, false), " "); got != c.want {
 			t.Errorf("%q with %s: got %q, want %q", c.selected, c.arg, got, c.want)
 		}
 	}
