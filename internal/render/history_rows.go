@@ -160,10 +160,11 @@ func (row testRow) Time() string {
 // Loss returns the age of the user's backup, or else the lost writes.
 func (row testRow) Loss() string {
 	r := row.Run.report
+	hasBackup := r != nil && r.Backup != nil
 	switch {
-	case r != nil && r.Backup != nil && r.Backup.Taken != nil && r.Backup.Canary == "":
+	case hasBackup && r.Backup.Taken != nil && r.Backup.Canary == "":
 		return "taken by the test"
-	case r != nil && r.Backup != nil:
+	case hasBackup:
 		if age, isKnown := row.backupAge(); isKnown {
 			return human.Age(age)
 		}

@@ -18,7 +18,8 @@ import (
 // such as a fork.
 func TestsEtcd(s Spec) bool {
 	isChosen := s.Etcd != "" || s.RestoreEtcd != "" || s.EtcdFlags != "" || s.Profile != ""
-	if isChosen || s.Interrupt.IsOperation() || s.History != "" || version.Version != etcdversion.Tested {
+	stressesEtcd := s.Interrupt.IsOperation() || s.History != ""
+	if isChosen || stressesEtcd || version.Version != etcdversion.Tested {
 		return true
 	}
 	info, ok := debug.ReadBuildInfo()

@@ -78,7 +78,9 @@ func FileSource(path string) string {
 	if err != nil {
 		return path
 	}
-	if info, err := os.Stat(path); path == "-" || isDescriptor(absolute) || err == nil && info.Mode()&os.ModeNamedPipe != 0 {
+	info, err := os.Stat(path)
+	isNamedPipe := err == nil && info.Mode()&os.ModeNamedPipe != 0
+	if path == "-" || isDescriptor(absolute) || isNamedPipe {
 		return report.SourcePipe
 	}
 	return absolute
