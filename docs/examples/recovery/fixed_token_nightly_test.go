@@ -51,7 +51,7 @@ func TestAFixedTokenFailsTheSameFilesInFunctionsAndCommands(t *testing.T) {
 				g := NewWithT(t)
 				recorder := &failureRecorder{TB: t}
 				result := run(recorder, spec)
-				repeatsID := slices.Contains([]string{"same-backup-twice.yaml", "second-restore.yaml"}, name)
+				repeatsID := slices.Contains([]string{"other-size.yaml", "same-backup-twice.yaml", "second-restore.yaml"}, name)
 				g.Expect(recorder.hasFailed).To(Equal(repeatsID), "%+v", result.Verdict.Findings)
 				if repeatsID {
 					g.Expect(result.Result()).To(Equal(report.Failed))
