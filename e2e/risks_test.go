@@ -28,3 +28,16 @@ var _ = Describe("a target on lost writes", func() {
 		}.run(ctx, processUser())
 	})
 })
+
+var _ = DescribeTable("a runbook with --bump-revision", Label("nightly"),
+	func(ctx SpecContext, runbook string, exit int) {
+		run := processUser().run("rehearse", "--runbook", absolute("../docs/examples/runbooks/"+runbook), "--members", "1", "--keys", "100",
+			"--bump-revision", "1000000000")
+		run.expectExit(ctx, exit)
+		if exit == 1 {
+			Expect(run.report().Verdict.Findings).To(ConsistOf(HaveField("Kind", verdict.Rewound)))
+		}
+	},
+	Entry("passes if it bumps", "kubeadm.sh", 0),
+	Entry("fails otherwise", "restore.sh", 1),
+)
