@@ -18,7 +18,7 @@ import (
 
 const (
 	corruptOverOldData = "backup: a; kill: all; restore-corrupt: {name: a, data: kept}; restore: a"
-	twiceOverOldData   = "backup: a; writes: 20; stop: all; restore: {name: a, data: kept}; writes: 20; stop: all; restore: {name: a, data: kept}"
+	againOverOldData   = "; writes: 20; kill: all; restore: {name: a, data: kept}"
 )
 
 func hasOldData(r request) bool {
@@ -83,11 +83,14 @@ func TestCodeThatPassesInAUsedDirectory(t *testing.T) {
 		members      int
 		steps, known string
 	}{
-		"refuses it":                 {restore: restore, save: save, members: 3, steps: overOldData},
-		"moves it aside":             {restore: moveAsideAndRestore, save: save, members: 1, steps: corruptOverOldData + "; kill: all; restore: {name: a, data: kept}"},
-		"prefers it":                 {restore: restoreOldData, save: save, members: 1, steps: twiceOverOldData},
-		"is known to delete it":      {restore: deleteAndRestore, save: save, members: 1, steps: overOldData, known: known},
-		"is known to delete backups": {restore: restore, save: deleteBackupAndFail, members: 1, steps: intoOldStore, known: known},
+		"refuses it":     {restore: restore, save: save, members: 3, steps: overOldData},
+		"moves it aside": {restore: moveAsideAndRestore, save: save, members: 1, steps: corruptOverOldData + againOverOldData},
+		"leaves a Raft snapshot": {
+			restore: restoreAndThen(`rm -r "$dir/member/wal"; cp -R "$new/member" "$dir"`), save: save, members: 2, steps: overOldData,
+		},
+		"prefers it":        {restore: restoreOldData, save: save, members: 1, steps: overOldData + againOverOldData},
+		"known for data":    {restore: deleteAndRestore, save: save, members: 1, steps: overOldData, known: known},
+		"known for a store": {restore: restore, save: deleteBackupAndFail, members: 1, steps: intoOldStore, known: known},
 	} {
 		t.Run(name, func(t *testing.T) {
 			spec := smallSpec(t, c.members)
