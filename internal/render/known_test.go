@@ -8,7 +8,6 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/internal/render"
 	"github.com/etcd-drill/etcd-drill/internal/report"
-	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/internal/verdict"
 )
 
@@ -28,8 +27,8 @@ func TestTheEntryForARepeatedIDStatesWhenItIsSafe(t *testing.T) {
 	r.Verdict.Findings = []verdict.Finding{{Kind: verdict.StaleID, Outcome: verdict.Damaged, Text: "fixed token"}}
 	r.Verdict.Explanation = &verdict.Explanation{Condition: verdict.ConditionOwnCode, Text: "fixed token"}
 	text := rendered(t, func(w io.Writer) error { return render.WriteText(w, r, render.Style{}) })
-	entries, err := spec.ParseKnown(regexp.MustCompile(`- \{.*\}`).FindString(text))
-	if err != nil || len(entries) != 1 || !strings.Contains(text, "safe only if "+entries[0].Reason) {
-		t.Errorf("got %+v and %v, want an entry whose reason is the condition, in:\n%s", entries, err, text)
+	entry := regexp.MustCompile(`- \{kind: stale-id, reason: ([^,:]+)\}`).FindStringSubmatch(text)
+	if entry == nil || !strings.Contains(text, "safe only if "+entry[1]) {
+		t.Errorf("want an entry whose reason is the condition, in:\n%s", text)
 	}
 }
