@@ -14,7 +14,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/act/admin"
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/collect"
-	"github.com/etcd-drill/etcd-drill/internal/collect/external"
+	"github.com/etcd-drill/etcd-drill/internal/compare"
 	"github.com/etcd-drill/etcd-drill/internal/etcd/election"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/internal/sys/human"
@@ -56,7 +56,7 @@ func (d *Drill) StartSize(ctx context.Context, size int) (*harness.Cluster, erro
 // NewToken returns the token for a new cluster. A runbook is tested against etcd's default token, which most real clusters use.
 func (d *Drill) NewToken() identity.Token {
 	if d.policy.externalRecovery {
-		return external.DefaultToken
+		return compare.DefaultToken
 	}
 	return identity.FreshToken()
 }
