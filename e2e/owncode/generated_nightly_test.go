@@ -5,9 +5,6 @@ package owncode_test
 import (
 	"fmt"
 	"math/rand/v2"
-	"os"
-	"path/filepath"
-	"strings"
 	"testing"
 
 	. "github.com/onsi/gomega"
@@ -18,25 +15,24 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verdict"
 )
 
-const (
-	saveScript = `etcdctl --endpoints "${DRILL_ENDPOINTS%%,*}" snapshot save "$DRILL_STORE/etcd.db"`
-	// runbookScript runs the restore command for each member.
-	runbookScript = `for m in $DRILL_MEMBERS; do
-  eval "pid=\${DRILL_${m}_PID:-}"
-  [ -z "$pid" ] || { kill -9 "$pid"; while kill -0 "$pid" 2>/dev/null; do sleep 0.1; done; }
-done
-for m in $DRILL_MEMBERS; do
-  eval "data=\$DRILL_${m}_DATA_DIR-$$ peer=\$DRILL_${m}_PEER_URL flags=\$DRILL_${m}_FLAGS"
-  DRILL_NAME=$m DRILL_DATA_DIR=$data DRILL_PEER_URL=$peer DRILL_TOKEN=new-$$ %s
-  nohup etcd --data-dir "$data" $flags >"$data.log" 2>&1 &
-done`
-)
+// defect is a mistake that leaves a healthy cluster.
+type defect struct {
+	code     string // a key of restores
+	steps    string
+	disaster string // for a runbook; empty if the mistake does not apply to one
+	kind     verdict.Kind
+	// endsScenario is set if the restored files differ from the old cluster's, so that no member starts on them.
+	endsScenario bool
+}
 
-func script(t *testing.T, text string) string {
-	t.Helper()
-	path := filepath.Join(t.TempDir(), "script.sh")
-	must(0, os.WriteFile(path, []byte("#!/bin/sh\nset -eu\n"+text+"\n"), 0o700))
-	return path
+func defects() []defect {
+	return []defect{
+		{code: "unchecked", steps: "backup: a; restore-corrupt: a; restore: a", kind: verdict.AcceptsCorrupt},
+		{code: "default-token", steps: restoreTwice, disaster: "second-restore", kind: verdict.StaleID},
+		{code: "fixed-bump", steps: "backup: a; restore: a; writes: 20; restore: a", disaster: "second-restore", kind: verdict.Rewound},
+		{code: "no-leases", steps: restoreOnce, disaster: "all-wiped", kind: verdict.LostLeases, endsScenario: true},
+		{code: "unflushed", steps: "writes: pause; backup: a; restore: a", disaster: "one-member", kind: verdict.Phantom, endsScenario: true},
+	}
 }
 
 // logging turns an error into a log line.
@@ -65,7 +61,7 @@ func testDefect(t *testing.T, seed uint64) {
 	}
 	spec.Keys += random.IntN(200)
 	spec.Seed = seed
-	t.Logf("%s, as a %s, with %d members", d.name, form, spec.Members)
+	t.Logf("%s, as a %s, with %d members", d.code, form, spec.Members)
 
 	g := NewWithT(t)
 	failed := d.run(t, form, spec)
@@ -88,20 +84,12 @@ func testDefect(t *testing.T, seed uint64) {
 // run returns the report of a test with the defect in a function, a command or a runbook.
 func (d defect) run(t *testing.T, form string, spec drill.Spec) drill.Report {
 	t.Helper()
-	command := fmt.Sprintf("%s=%q %q", envDefect, d.name, must(os.Executable()))
+	command := commandFor(d.code)
 	switch form {
 	case "function":
-		etcd := drilltest.Start(failing{t}, spec)
-		etcd.UseBackup(save)
-		etcd.UseRestore(d.restore)
-		etcd.StartWorkload()
-		t.Log(failureOf(func() {
-			doAll(etcd, d.steps)
-			etcd.Finish()
-		}))
-		return etcd.Report()
+		return runFunction(t, spec, restores()[d.code], d.steps)
 	case "command":
-		spec.Scenario = "steps:\n- " + strings.ReplaceAll(d.steps, "; ", "\n- ") + "\n"
+		spec.Scenario = scenarioOf(d.steps)
 		spec.RestoreCommand = script(t, command)
 	default:
 		spec.Members = drill.DefaultSpec().Members // the disaster decides

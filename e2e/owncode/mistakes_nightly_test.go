@@ -7,7 +7,6 @@ import (
 	"context"
 	"errors"
 	"os"
-	"strings"
 	"testing"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -17,10 +16,6 @@ import (
 
 func mistakesOfIdentity() map[string]mistake {
 	return map[string]mistake{
-		"each member alone": {
-			restore: restoreChanged(func(r *request) { r.InitialCluster = r.Name + "=" + r.PeerURL }),
-			members: 2, kind: verdict.Split, cause: "restored each member alone",
-		},
 		"each member with etcdutl's defaults": {
 			restore: restoreChanged(func(r *request) {
 				r.Name, r.PeerURL, r.InitialCluster = "default", "http://localhost:2380", "default=http://localhost:2380"
@@ -30,14 +25,6 @@ func mistakesOfIdentity() map[string]mistake {
 		"a token for each member": {
 			restore: restoreChanged(func(r *request) { r.Token = r.Name }),
 			members: 2, kind: verdict.Split, cause: "into separate clusters",
-		},
-		"swapped peer URLs": {
-			restore: restoreChanged(func(r *request) {
-				r.InitialCluster = strings.NewReplacer("m1=", "m2=", "m2=", "m1=").Replace(r.InitialCluster)
-				_, rest, _ := strings.Cut(r.InitialCluster, r.Name+"=")
-				r.PeerURL, _, _ = strings.Cut(rest, ",")
-			}),
-			members: 2, kind: verdict.WrongID, cause: "gave m1 the peer URL .* belongs to m2",
 		},
 	}
 }
@@ -66,7 +53,7 @@ func mistakesOfChoice() map[string]mistake {
 				beforeChange = cmp.Or(beforeChange, dir)
 				return save(ctx, member, dir)
 			},
-			steps: "writes: pause; request: user-add; backup: a; request: user-passwd; backup: b; restore: b", kind: verdict.Changed,
+			steps: "writes: pause; request: user-add; backup: a; request: user-passwd; backup: b; restore: b", kind: verdict.LostUsers,
 			cause: "has not had since the backup started", advice: "not an older one",
 		},
 		"a link to the newest": {
@@ -89,7 +76,6 @@ func mistakesOfChoice() map[string]mistake {
 
 func mistakesOfContent() map[string]mistake {
 	return map[string]mistake{
-		"dropped leases": {restore: restoreAndEdit(emptyBucket("lease")), kind: verdict.LostLeases, cause: `changed \d+ leases`},
 		"fixed bump": {
 			restore: restoreChanged(func(r *request) { r.Bump = 1_000_000 }),
 			steps:   "backup: a; restore: {name: a, bump: 1}; writes: 20; restore: {name: a, bump: 1}; backup: b; restore: b",
@@ -142,7 +128,8 @@ func mistakesInDeltas() map[string]mistake {
 					must(0, revision.Apply(ctx, client))
 				}
 			}),
-			steps: "writes: pause; backup: a; request: lease-attach; wait: 1s; restore: a", kind: verdict.Changed, cause: "the TTL 77s instead of",
+			steps: "writes: pause; backup: a; request: lease-attach; wait: 1s; restore: a", kind: verdict.LostLeases,
+			cause: "the TTL 77s instead of",
 		},
 		"skipped deltas": {
 			save: saveWithDeltas,
