@@ -23,9 +23,10 @@ func (f *Files) Age() error {
 	}
 	index := min(f.Database.RaftIndex, f.WAL.Startup.Commit)
 	term := f.WAL.Term(index)
-	isRecorded := slices.ContainsFunc(f.WAL.Startup.Snapshots, func(p wal.Position) bool { return p.Index >= index })
+	// A restored member has a snapshot. Its database may not describe the members, because etcd 3.4 keeps those of the backup.
+	hasSnapshot := slices.ContainsFunc(f.WAL.Startup.Snapshots, func(p wal.Position) bool { return p.Index > 0 })
 	hasLaterMembers := slices.ContainsFunc(f.WAL.Changes, func(e wal.Entry) bool { return e.Index > index && e.Index <= f.Database.RaftIndex })
-	if term == 0 || isRecorded || hasLaterMembers {
+	if term == 0 || hasSnapshot || hasLaterMembers {
 		return f.WAL.Cut(nil)
 	}
 	var members protoMessage // a raftpb.ConfState
