@@ -211,7 +211,7 @@ func TestSurveyExplainsConnectionErrors(t *testing.T) {
 		"no client certificate":      {"https://" + validServer, anonymous, ErrUnwelcome, "check --cert and --key"},
 		"https to a plain server":    {"https://" + plain, good, ErrUnreachable, "use http:// instead"},
 		"http to a TLS server":       {"http://" + validServer, nil, ErrUnreachable, "use https:// instead"},
-		"unknown host":               {"https://nobody.invalid:2379", good, ErrUnreachable, "nobody.invalid"},
+		"unknown host":               {"https://nobody.onion:2379", good, ErrUnreachable, "nobody.onion"}, // Go sends no query for this domain
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -15,6 +15,7 @@ func Config(name, dir string) *embed.Config {
 	anyPort := []url.URL{{Scheme: "http", Host: "127.0.0.1:0"}}
 	advertised := []url.URL{{Scheme: "http", Host: "127.0.0.1:1"}}
 	config := embed.NewConfig()
+	config.BcryptCost = 4 // the minimum; at the default cost, a login can time out under the race detector
 	config.Name = name
 	config.Dir = dir
 	config.LogLevel = "fatal"
