@@ -257,3 +257,21 @@ func TestCompareNamesALostCompaction(t *testing.T) {
 		t.Errorf("got %+v, want an outdated backup that lacks the compaction, and no comparison of equal revisions", f)
 	}
 }
+
+// The only key of the stale backup has been put again with the same value, as it would be by a restore that renumbers the keys.
+func TestCompareTellsANearlyEmptyBackupFromRenumberedKeys(t *testing.T) {
+	from := func(writes ...string) *store {
+		return (&store{revision: EmptyStore, keys: map[ledger.Key]ledger.KeyValue{}}).do(writes...)
+	}
+	old := from("health=ok", "a=1", "health=ok", "b=1").database()
+	for want, restored := range map[verdict.Kind]*store{
+		verdict.Outdated:   from("health=ok"),
+		verdict.NoEvidence: from("a=1", "b=1", "health=ok"),
+		verdict.Missing:    from("a=1", "b=1"),
+	} {
+		r := OwnResult{Before: old, After: old, Last: old, Restored: restored.database()}
+		if f := findingOf(t, OwnCode(new(evidence.OwnCode), r)); f.Kind != want {
+			t.Errorf("got %+v, want %s", f, want)
+		}
+	}
+}
