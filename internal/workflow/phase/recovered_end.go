@@ -1,0 +1,32 @@
+package phase
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/etcd-drill/etcd-drill/internal/compare"
+	"github.com/etcd-drill/etcd-drill/internal/evidence"
+	"github.com/etcd-drill/etcd-drill/internal/ledger"
+)
+
+// OmitOwnWrites follows ReadInto after a runbook whose data has no known end. If the runbook has written keys of its own before the drill's
+// first write, it lowers r.At.Revision to the end of the recovered data, and reads the members again. See compare.RecoveredEnd for old.
+func (r *Reading) OmitOwnWrites(ctx context.Context, ev *evidence.Evidence, old ledger.Stream[ledger.Record]) error {
+	i := slices.IndexFunc(ev.Restored, func(m evidence.Member) bool { return m.ReadAt != 0 && m.Extent == evidence.Everything })
+	if i < 0 {
+		return nil
+	}
+	end, err := compare.RecoveredEnd(old, r.Reader.Dir.History(ev.Restored[i].Name))
+	if err != nil {
+		return fmt.Errorf("find the end of the recovered data: %w", err)
+	}
+	end = max(end, r.At.Compacted)
+	if isUnrelated := end <= 0; isUnrelated || end >= r.At.Revision { // unrelated keys may be a different cluster's backup
+		return nil
+	}
+	r.At.Revision = end
+	r.ConcurrentTask = nil
+	_, err = r.ReadInto(ctx, ev)
+	return err
+}
