@@ -70,6 +70,8 @@ type cell struct {
 	entry entryPoint
 	// hasBackupScript selects the second form of a runbook's test, in which the backup cannot be read.
 	hasBackupScript bool
+	// beforeBackup starts the backup script, and afterwards uses the restored cluster before check --restored.
+	beforeBackup, afterwards string
 }
 
 func (c cell) test(t *testing.T) {
@@ -84,7 +86,7 @@ func (c cell) test(t *testing.T) {
 		g.Expect(v.Outcome).To(Equal(drill.Intact))
 	} else {
 		g.Expect(v.Outcome).To(Equal(drill.Damaged))
-		g.Expect(v.Findings).To(ContainElement(HaveField("Kind", c.kind)))
+		g.Expect(v.Findings).To(ContainElement(HaveField("Kind", c.kindAt(c.entry))))
 	}
 	if c.note != "" && c.entry != checkRestored && c.entry != observe {
 		g.Expect(v.Notes).To(ContainElement(ContainSubstring(c.note)))
@@ -103,11 +105,13 @@ func (c cell) run(t *testing.T) drill.Report {
 	command := commandFor(c.code)
 	size := []string{"--members", strconv.Itoa(c.members)}
 	rehearse := []string{"rehearse", "--keys", "100", "--workers", "4", "--auth=" + strconv.FormatBool(c.auth)}
-	backup := []string{"--backup-command", script(t, saveScript)}
+	backup := []string{"--backup-command", script(t, c.beforeBackup+"\n"+saveScript)}
 	withRunbook := []string{"--runbook", script(t, fmt.Sprintf(runbookScript, command))}
+	var bump []string
 	if c.needsBump {
-		withRunbook = append(withRunbook, "--bump-revision", "1000000")
+		bump = []string{"--bump-revision", "1000000"}
 	}
+	withRunbook = append(withRunbook, bump...)
 	switch c.entry {
 	case commands:
 		must(0, os.WriteFile(filepath.Join(w.dir, "scenario.yaml"), []byte(scenarioOf(steps)), 0o600))
@@ -129,8 +133,8 @@ func (c cell) run(t *testing.T) drill.Report {
 		w.sh(t, fillScript+"\n"+backUpScript)
 		return w.drill(t, append([]string{"check", "store/etcd.db"}, withRunbook...))
 	case checkRestored:
-		w.sh(t, fillScript+"\n"+recovery+"\n"+awaitScript)
-		return w.drill(t, []string{"check", "store/etcd.db", "--restored", urls})
+		w.sh(t, fillScript+"\n"+recovery+"\n"+awaitScript+"\n"+c.afterwards)
+		return w.drill(t, append([]string{"check", "store/etcd.db", "--restored", urls}, bump...))
 	default:
 		w.sh(t, "put m1 /earlier") // an empty cluster then differs from an early backup
 		args := []string{"observe", urls, "--write-to-it", "--complete-within", "30s"}

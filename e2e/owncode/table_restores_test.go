@@ -5,6 +5,7 @@ package owncode_test
 import (
 	"context"
 	"encoding/binary"
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
@@ -12,7 +13,9 @@ import (
 
 	bolt "go.etcd.io/bbolt"
 	"go.etcd.io/etcd/api/v3/authpb"
+	"go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
+	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/server/v3/lease/leasepb"
 	"google.golang.org/protobuf/proto"
 
@@ -34,8 +37,17 @@ func restores() map[string]func(context.Context, request) error {
 			_, rest, _ := strings.Cut(r.InitialCluster, r.Name+"=")
 			r.PeerURL, _, _ = strings.Cut(rest, ",")
 		}),
-		"nothing":       func(context.Context, request) error { return nil },
-		"older":         restoreAndEdit(dropLaterRevisions),
+		"nothing":             func(context.Context, request) error { return nil },
+		"older":               restoreAndEdit(dropLaterRevisions),
+		"nearly-empty":        restoreAndEdit(func(tx *bolt.Tx) error { return dropRevisionsAfter(tx, compare.EmptyStore+1) }),
+		"own-key":             restoreAndUse(0),
+		"smoke-test":          restoreAndUse(0),
+		"bump-and-smoke-test": restoreAndUse(1_000_000),
+		"only-smoke-test":     smokeTest,
+		"alarm":               restoreAndEdit(addAlarm),
+		"error": func(ctx context.Context, r request) error {
+			return errors.Join(restore(ctx, r), errors.New("the last step failed"))
+		},
 		"lost-key":      restoreAndEdit(func(tx *bolt.Tx) error { return tx.Bucket([]byte("key")).Delete(middleRecord(tx)) }),
 		"changed-value": restoreAndEdit(changeValue),
 		"added-key":     restoreAndEdit(addKey),
@@ -130,7 +142,10 @@ func changeValue(tx *bolt.Tx) error {
 func mainRevision(record []byte) uint64 { return binary.BigEndian.Uint64(record) }
 
 func dropLaterRevisions(tx *bolt.Tx) error {
-	last := min(mainRevision(middleRecord(tx)), 50) // a workload has written more before any backup starts
+	return dropRevisionsAfter(tx, min(mainRevision(middleRecord(tx)), 50)) // a workload has written more before any backup starts
+}
+
+func dropRevisionsAfter(tx *bolt.Tx, last uint64) error {
 	for _, revision := range keysOf(tx, "key") {
 		if mainRevision(revision) > last {
 			must(0, tx.Bucket([]byte("key")).Delete(revision))
@@ -146,6 +161,29 @@ func addKey(tx *bolt.Tx) error {
 	record := binary.BigEndian.AppendUint64(append(binary.BigEndian.AppendUint64(nil, revision), '_'), subRevision)
 	kv := &mvccpb.KeyValue{Key: []byte("added"), CreateRevision: int64(revision), ModRevision: int64(revision), Version: 1}
 	return write(tx, "key", record, kv)
+}
+
+// restoreAndUse returns a restore that ends with a smoke test. That runs at a different address, so it precedes etcd-drill's first write.
+func restoreAndUse(bump uint64) func(context.Context, request) error {
+	return func(ctx context.Context, r request) error {
+		r.Bump = bump
+		must(0, restore(ctx, r))
+		return smokeTest(ctx, r)
+	}
+}
+
+func smokeTest(ctx context.Context, r request) error {
+	withMember(r.DataDir, clientv3.Config{}, func(client *clientv3.Client) {
+		must(client.Put(ctx, "/health", "ok"))
+		must(client.Delete(ctx, "/health"))
+		must(client.Put(ctx, "/lock", "held", clientv3.WithLease(must(client.Grant(ctx, 3600)).ID)))
+	})
+	return nil
+}
+
+func addAlarm(tx *bolt.Tx) error {
+	alarm := &etcdserverpb.AlarmMember{MemberID: 1, Alarm: etcdserverpb.AlarmType_NOSPACE}
+	return tx.Bucket([]byte("alarm")).Put(must(proto.Marshal(alarm)), nil)
 }
 
 func extendLeases(tx *bolt.Tx) error {

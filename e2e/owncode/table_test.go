@@ -36,6 +36,9 @@ const (
 	intactBackup   = "It does not test this. With a runbook, `damaged-backup` tests the fallback to an older backup."
 	noResponse     = "It contacts only client URLs, at which such members do not respond. The test does not pass."
 	noFlag         = "It cannot require a bump. The result says whether there was one."
+	noCluster      = "Your code ends before any member starts, so it has no cluster to test."
+	likeClient     = "Unless a bump follows, the key looks like a smoke test's, and passes. Only the restored files show the difference."
+	noCode         = "It does not run your code."
 	ownDirectories = "It does not look into your directories, and sees only that the recovery has failed."
 	givenPassword  = "A rejected password may be a mistake in `--user`, so the result is NO VERDICT."
 )
@@ -49,6 +52,9 @@ type row struct {
 	code  string       // a key of restores
 	kind  verdict.Kind // empty if the restore passes
 	blind blindSpots
+	// other has the entry points that fail the restore with a different kind, and whyOther the reason.
+	other    map[entryPoint]verdict.Kind
+	whyOther string
 
 	members   int // at least 1
 	auth      bool
@@ -58,13 +64,19 @@ type row struct {
 	note      string // is in a note of every entry point that gives the code a peer URL
 }
 
+// kindAt returns the kind with which the entry point fails the restore.
+func (r row) kindAt(entry entryPoint) verdict.Kind { return cmp.Or(r.other[entry], r.kind) }
+
 func table() []row {
-	return slices.Concat(correctRows(), identityRows(), dataRows(), revisionRows(), stateRows())
+	return slices.Concat(correctRows(), identityRows(), dataRows(), revisionRows(), stateRows(), errorRows())
 }
 
 func correctRows() []row {
+	runningOnly := blindSpots{commands: noCluster, functions: noCluster}
 	return []row{
 		{text: "Is correct", code: "correct", members: 2},
+		{text: "Ends with a [smoke test](scripts.md#smoke-tests)", code: "smoke-test", blind: runningOnly},
+		{text: "Bumps the revision, and ends with a smoke test", code: "bump-and-smoke-test", needsBump: true, blind: runningOnly},
 		{text: "Gives a cluster of one its own peer URL, as with only `--data-dir`", code: "defaults", note: "http://localhost:2380"},
 		{text: "Repeats the ID of a cluster that never had a second member", code: "default-token", steps: restoreTwice},
 	}
@@ -88,9 +100,14 @@ func dataRows() []row {
 	return []row{
 		{text: "Restores nothing", code: "nothing", kind: verdict.NotRestored},
 		{text: "Restores older data than the backup's", code: "older", kind: verdict.Outdated, blind: blindSpots{observe: anyBackup}},
+		{text: "Restores older data that is nearly empty", code: "nearly-empty", kind: verdict.Outdated, blind: blindSpots{observe: anyBackup}},
 		{text: "Loses a key", code: "lost-key", kind: verdict.Missing},
 		{text: "Changes a value", code: "changed-value", kind: verdict.Changed},
 		{text: "Adds a key to the backup's revisions", code: "added-key", kind: verdict.Phantom, blind: blindSpots{observe: ownKeysOnly}},
+		{
+			text: "Adds a key after the backup's revisions, on a temporary etcd", code: "own-key", kind: verdict.Phantom,
+			blind: blindSpots{runbook: likeClient, checkRunbook: likeClient, checkRestored: likeClient, observe: ownKeysOnly},
+		},
 		{text: "Gives the members different data", code: "different-data", kind: verdict.Diverged, members: 2},
 		{
 			text: "Accepts a corrupt backup", code: "unchecked", kind: verdict.AcceptsCorrupt, steps: "backup: a; restore-corrupt: a; restore: a",
@@ -108,7 +125,7 @@ func revisionRows() []row {
 	return []row{
 		{
 			text: "Does not bump the revision, although `--bump-revision` or a step asks for it", code: "no-bump", kind: verdict.Rewound,
-			needsBump: true, steps: "backup: a; restore: {name: a, bump: 1000000}", blind: blindSpots{checkRestored: noFlag, observe: noFlag},
+			needsBump: true, steps: "backup: a; restore: {name: a, bump: 1000000}", blind: blindSpots{observe: noFlag},
 		},
 		{
 			text: "Bumps the revision, but takes it back in a second restore", code: "fixed-bump", kind: verdict.Rewound,
@@ -132,6 +149,23 @@ func stateRows() []row {
 	}
 }
 
+func errorRows() []row {
+	return []row{
+		{
+			text: "Adds an alarm", code: "alarm", kind: verdict.Stray,
+			other: map[entryPoint]verdict.Kind{
+				runbook: verdict.BadRunbook, checkRunbook: verdict.BadRunbook, checkRestored: verdict.BadRunbook, observe: verdict.Dead,
+			},
+			whyOther: "It sees a cluster that rejects writes, which fails even if the alarm comes from the backup.",
+		},
+		{
+			text: "Reports an error", code: "error", kind: verdict.NotRestored, blind: blindSpots{checkRestored: noCode},
+			other:    map[entryPoint]verdict.Kind{runbook: verdict.BadRunbook, checkRunbook: verdict.BadRunbook, observe: verdict.CommandFailed},
+			whyOther: "The kind names what has failed. Unlike a restore, a runbook or a test command can fail although the data is back.",
+		},
+	}
+}
+
 const (
 	restoreOnce  = "request: lease-attach; backup: a; restore: a"
 	restoreTwice = "backup: a; restore: a; backup: b; restore: b"
@@ -148,20 +182,26 @@ func markdown(rows []row) string {
 	line(headings)
 	text.WriteString(strings.Repeat("|---", len(headings)) + "|\n")
 	var reasons []string
+	refer := func(reason string) string {
+		if !slices.Contains(reasons, reason) {
+			reasons = append(reasons, reason)
+		}
+		return fmt.Sprintf("(%d)", slices.Index(reasons, reason)+1)
+	}
 	for _, r := range rows {
 		cells, result := []string{r.text, "None"}, "PASSED"
 		if r.kind != "" {
 			cells[1], result = "`"+string(r.kind)+"`", "FAILED"
 		}
 		for _, entry := range entryPoints() {
-			cell := ""
-			if reason := r.blind[entry]; reason != "" {
-				if !slices.Contains(reasons, reason) {
-					reasons = append(reasons, reason)
-				}
-				cell = fmt.Sprintf("(%d)", slices.Index(reasons, reason)+1)
+			switch {
+			case r.blind[entry] != "":
+				cells = append(cells, refer(r.blind[entry]))
+			case r.other[entry] != "":
+				cells = append(cells, fmt.Sprintf("%s as `%s` %s", result, r.other[entry], refer(r.whyOther)))
+			default:
+				cells = append(cells, result)
 			}
-			cells = append(cells, cmp.Or(cell, result))
 		}
 		line(cells)
 	}
