@@ -100,7 +100,7 @@ var _ = Describe("gameday", func() {
 
 		r := game.report()
 		Expect(r.Digests).To(BeZero())
-		Expect(r.Plan).To(And(HaveField("Token", BeEmpty()), HaveField("SourceSHA256", BeEmpty()), HaveField("HashChecked", BeFalse())))
+		Expect(r.Plan).To(And(HaveField("Token", BeEmpty()), HaveField("BackupSHA256", BeEmpty()), HaveField("HashChecked", BeFalse())))
 		Expect(r.Inferred.ComparedWith).To(HavePrefix("the database of m"))
 		Expect(r.PlayerCommands).To(ContainElement(MatchRegexp(`etcdutl snapshot restore mine.db .* our-own-token`)))
 		Expect(r.Labels).To(HaveKeyWithValue("participants", "Ana, Zoë"))
