@@ -72,7 +72,10 @@ func originOfBumped(t *testing.T, reference recovery.Source, keys []ledger.KeyVa
 		}
 	}, func(ledger.KeyValue) bool { return true }))
 	members := []evidence.Member{{Name: "m1", ReadAt: 1000, Extent: evidence.KeysOnly}}
-	origin, _, err := r.Origin(t.Context(), reference, RestoredCluster{Members: members, FirstWrite: 1001, Bumped: true})
+	old, err := r.ExtractOld(t.Context(), reference)
+	check(t, err)
+	defer func() { check(t, old.Close()) }()
+	origin, _, err := r.Origin(old, RestoredCluster{Members: members, End: 1000, Bumped: true})
 	return r, origin, err
 }
 
