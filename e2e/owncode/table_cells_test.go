@@ -45,7 +45,8 @@ on m1 put /leased x --lease "$(on m1 lease grant 3600 | cut -d' ' -f2)"`
 	awaitKeysScript  = `until [ "$(on m1 get etcd-drill/ --prefix --keys-only | grep -c .)" -gt 20 ]; do sleep 0.1; done`
 	restoreScript    = `for m in $members; do
   rm -r $m.etcd
-  DRILL_STORE=store DRILL_NAME=$m DRILL_DATA_DIR=$m.etcd DRILL_PEER_URL=$(peer $m) DRILL_INITIAL_CLUSTER=$(initial_cluster) DRILL_TOKEN=new %s
+  DRILL_STORE=store DRILL_NAME=$m DRILL_DATA_DIR=$m.etcd DRILL_PEER_URL=$(peer $m) \
+    DRILL_INITIAL_CLUSTER=$(initial_cluster) DRILL_TOKEN=new %s
 done
 start $members`
 	awaitScript = `for m in $members; do until on $m get x; do sleep 0.1; done; done`

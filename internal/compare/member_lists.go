@@ -10,7 +10,7 @@ import (
 // The defaults of etcd and etcdutl (server/embed/config.go, NewConfig). Most clusters use that token.
 const (
 	DefaultToken   identity.Token = "etcd-cluster"
-	DefaultPeerURL                = "http://localhost:2380"
+	DefaultPeerURL string         = "http://localhost:2380"
 )
 
 // DistinctMembers returns one entry for each member of a backup's list. A restore on etcd 3.4 leaves the previous members in the database,

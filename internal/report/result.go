@@ -44,8 +44,8 @@ func ResultWithoutTargets(r Report) Result {
 // too long or lost too much when the drill was aborted, a step has missed its expectation, or the backup is too old.
 func (r Report) certainlyMissed() bool {
 	return slices.ContainsFunc(r.Targets, func(t Target) bool {
-		alreadyTooSlow := t.Name == TargetRTO && r.RTO.AtLeast > 0
-		isCertain := alreadyTooSlow || t.AtLeast || t.Name == TargetExpect || LimitsBackupAge(r, t.Name)
+		isLowerBound := t.AtLeast || t.Name == TargetRTO && r.RTO.AtLeast > 0
+		isCertain := isLowerBound || t.Name == TargetExpect || LimitsBackupAge(r, t.Name)
 		return t.Result() == Failed && isCertain
 	})
 }

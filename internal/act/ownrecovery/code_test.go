@@ -73,7 +73,7 @@ func TestNoCallStartsInTheSecondInWhichTheLastOneEnded(t *testing.T) {
 			if time.Now().Unix() == lastEnd.Unix() {
 				t.Error("the call started in the same second")
 			}
-			time.Sleep(duration)
+			<-time.After(duration) // the bubble's clock is fake
 			lastEnd = time.Now()
 			return errors.New("refused")
 		}}
