@@ -73,7 +73,7 @@ func TestInvalidGatewaysAreTolerated(t *testing.T) {
 		engine := &networkEngine{gateway: gateway, networks: map[string]any{}}
 		server := httptest.NewServer(engine)
 		t.Cleanup(server.Close)
-		c, err := client.New(client.WithHost("tcp://"+server.Listener.Addr().String()), client.WithAPIVersion("1.47"))
+		c, err := client.New(withRawRequests(), client.WithHost("tcp://"+server.Listener.Addr().String()), client.WithAPIVersion("1.47"))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -1,7 +1,6 @@
 package docker
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -14,8 +13,6 @@ import (
 
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/client"
-
-	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
 )
 
 // correctPodmanInfo makes r.info mean the same for Podman as for Docker (see Podman's pkg/api/handlers/compat/info.go).
@@ -38,7 +35,7 @@ func (r *Runtime) correctPodmanInfo(ctx context.Context) error {
 // not have and the Docker client does not decode.
 func isRootlessPodman(ctx context.Context, engine *client.Client) (bool, error) {
 	var info struct{ Rootless bool }
-	err := callPodman(ctx, engine, http.MethodGet, "/info", nil, &info)
+	err := callPodman(ctx, engine, rawRequest{method: http.MethodGet, path: "/info"}, &info)
 	return info.Rootless, err
 }
 
@@ -70,28 +67,15 @@ func createOnPodman(ctx context.Context, engine *client.Client, options client.C
 		query.Set("platform", path.Join(p.OS, p.Architecture, p.Variant))
 	}
 	var created container.CreateResponse
-	err = callPodman(ctx, engine, http.MethodPost, "/containers/create?"+query.Encode(), body, &created)
+	err = callPodman(ctx, engine, rawRequest{method: http.MethodPost, path: "/containers/create", query: query, body: body}, &created)
 	return created.ID, err
 }
 
-// callPodman sends a request that the Docker client cannot express, and decodes the response into result.
-func callPodman(ctx context.Context, engine *client.Client, method, target string, body []byte, result any) error {
-	request, err := http.NewRequestWithContext(ctx, method, "http://"+client.DummyHost+target, bytes.NewReader(body))
+// callPodman sends a request, and decodes the response into result.
+func callPodman(ctx context.Context, engine *client.Client, request rawRequest, result any) error {
+	text, err := request.send(ctx, engine)
 	if err != nil {
 		return err
-	}
-	request.Header.Set("Content-Type", "application/json")
-	response, err := transportTo(engine).RoundTrip(request)
-	if err != nil {
-		return err
-	}
-	defer response.Body.Close() //nolint:errcheck // read-only
-	text, err := bounded.ReadAll(response.Body, bounded.Record)
-	if err != nil {
-		return err
-	}
-	if response.StatusCode >= http.StatusMultipleChoices {
-		return fmt.Errorf("status %s: %s", response.Status, bytes.TrimSpace(text))
 	}
 	return json.Unmarshal(text, result)
 }

@@ -23,7 +23,7 @@ func TestRootlessPodmanIsRecognized(t *testing.T) {
 			io.WriteString(w, info) //nolint:errcheck,gosec // the client reports a failed write
 		}))
 		defer server.Close()
-		engine, err := client.New(client.WithHost("tcp://" + server.Listener.Addr().String()))
+		engine, err := client.New(withRawRequests(), client.WithHost("tcp://"+server.Listener.Addr().String()))
 		check(t, err)
 		response, err := engine.Info(t.Context(), client.InfoOptions{})
 		check(t, err)
@@ -42,7 +42,7 @@ func TestPodmanUnsetsConflictingVariables(t *testing.T) {
 	mux.HandleFunc("GET /v1.41/images/etcd/json", func(w http.ResponseWriter, _ *http.Request) {
 		reply(w, map[string]any{"Config": map[string]any{"Env": []string{"ETCD_NAME=theirs", "PATH=/bin"}}})
 	})
-	mux.HandleFunc("POST /containers/create", func(w http.ResponseWriter, r *http.Request) {
+	mux.HandleFunc("POST /v1.41/containers/create", func(w http.ResponseWriter, r *http.Request) {
 		var body struct{ Cmd, Env, UnsetEnv []string }
 		err := json.NewDecoder(r.Body).Decode(&body)
 		requests <- fmt.Sprint(r.URL.RawQuery, body, err)
@@ -50,7 +50,7 @@ func TestPodmanUnsetsConflictingVariables(t *testing.T) {
 	})
 	server := httptest.NewServer(mux)
 	defer server.Close()
-	engine, err := client.New(client.WithHost("tcp://"+server.Listener.Addr().String()), client.WithAPIVersion("1.41"))
+	engine, err := client.New(withRawRequests(), client.WithHost("tcp://"+server.Listener.Addr().String()), client.WithAPIVersion("1.41"))
 	check(t, err)
 	r := &Runtime{engine: engine, facts: engineFacts{podman: true}}
 	config := &container.Config{Image: "etcd", Cmd: []string{"--name=m1"}, Env: []string{"A=b"}}

@@ -37,7 +37,7 @@ func TestSweepOfAnEmptyNetworkThatTheEngineRefusesToRemove(t *testing.T) {
 				}
 			}))
 			defer server.Close()
-			engine, err := client.New(client.WithHost("tcp://"+server.Listener.Addr().String()), client.WithAPIVersion("1.41"))
+			engine, err := client.New(withRawRequests(), client.WithHost("tcp://"+server.Listener.Addr().String()), client.WithAPIVersion("1.41"))
 			check(t, err)
 			r := &Runtime{engine: engine}
 			removed, err := r.Sweep(t.Context(), "7f3c2a91")
