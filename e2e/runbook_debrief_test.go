@@ -51,7 +51,7 @@ var _ = Describe("the debrief of a runbook", Label("nightly"), func() {
 				`+strings.Replace(advice[1], "SURVIVOR_URL", "$url", 1)+`
 			done
 			etcdutl snapshot status $DRILL_BACKUP -w json | sed 's/.*"revision":\([0-9]*\).*/backup \1/'
-			DRILL_BACKUP=$PWD/survivor.db exec `+restore, args...)
+			DRILL_BACKUP=$PWD/survivor.db exec `+restore, append(args, "--keep", "all")...)
 		p.expectExit(ctx, 0)
 		Expect(p.report().Inferred.ComparedWith).To(Equal("the database of " + p.report().Outage.Survivors[0]))
 		Expect(p.report().Debrief.Avoidable).To(BeEmpty())

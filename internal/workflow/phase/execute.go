@@ -62,6 +62,9 @@ func (d *Drill) CloseAndReport(ctx context.Context, w Workflow, err error) (repo
 	if d.folder.Exists() {
 		err = errors.Join(err, d.folder.WriteReport(out))
 	}
+	if err == nil && d.opts.Keep != KeepAll {
+		err = d.folder.RemoveNeedlessLogs(out)
+	}
 	return out, err
 }
 
