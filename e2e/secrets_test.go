@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"bytes"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -71,6 +72,44 @@ var _ = Describe("the restored copy of a user's backup", func() {
 		u := processUser()
 		runbook := u.putScript("runbook.sh", restoreOneMember+"etcdctl "+certificateFlags+" --dial-timeout 1m --command-timeout 1m get a")
 		u.call("check", absolute(kubernetesBackup), "--members", "1", "--runbook", runbook, "--out", "my run").expectExit(ctx, 0)
+	})
+})
+
+var _ = Describe("the secrets of a user's scripts", Label("nightly"), func() {
+	expectNowhere := func(p *invocation) {
+		GinkgoHelper()
+		Expect(string(p.Out.Contents()) + string(p.Err.Contents())).NotTo(ContainSubstring("made-up"))
+		everyFile(p.out, func(path string, info fs.FileInfo) {
+			if info.Mode().IsRegular() && info.Size() < 1<<20 {
+				Expect(bytes.Contains(must(os.ReadFile(path)), []byte("made-up"))).To(BeFalse(), path)
+			}
+		})
+	}
+
+	It("leave with the logs of a clean pass, which can still be verified", func(ctx SpecContext) {
+		u := processUser()
+		u.env = append(u.env, "HOOK=http://hooks.invalid/made-up")
+		save := u.putScript("save.sh", `echo "$HOOK"; etcdctl --endpoints "$DRILL_ENDPOINTS" snapshot save "$DRILL_STORE/etcd.db"`)
+		p := u.runSteps("backup: a; restore: a", "--backup-command", save, "--members", "1")
+		p.expectExit(ctx, 0)
+		expectNowhere(p)
+		Expect(os.ReadFile(filepath.Join(p.out, "report.html"))).NotTo(ContainSubstring("backup.log"))
+		u.call("report", p.out).expectExit(ctx, 0)
+
+		p = u.runSteps("backup: a; restore: a", "--backup-command", save, "--members", "1", "--keep", "all")
+		p.expectExit(ctx, 0)
+		Expect(filepath.Join(p.out, "backup.log")).To(BeARegularFile())
+	})
+
+	It("are masked in a member's log that a failed run quotes and keeps", func(ctx SpecContext) {
+		u := processUser()
+		u.env = append(u.env, "PHRASE=a made-up phrase")
+		runbook := u.putScript("runbook.sh", `set -x; PASSPHRASE=$PHRASE; echo "Error: rejected $PASSPHRASE" >"$DRILL_m1_DATA_DIR.log"; exit 1`)
+		p := u.run("rehearse", "--members", "1", "--lose", "all", "--keys", "100", "--workers", "2", "--runbook", runbook, "--keep", "failed")
+		p.expectExit(ctx, 1)
+		expectNowhere(p)
+		Expect(p.report().Runbook.Members[0].Log).To(ContainElement(HaveSuffix("Error: rejected [secret]")))
+		Expect(filepath.Join(p.out, "runbook.log")).To(BeARegularFile())
 	})
 })
 

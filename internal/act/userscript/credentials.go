@@ -79,11 +79,8 @@ func (c Credentials) ClientFiles() (ca, cert, key string) {
 	return filepath.Join(dir, "ca.pem"), filepath.Join(dir, "client.pem"), filepath.Join(dir, "client-key.pem")
 }
 
-// Secrets returns the strings to mask in a script's log: the password and each line of the private keys.
+// Secrets returns the strings to mask besides the password: each line of the private keys.
 func (c Credentials) Secrets() (secrets []string) {
-	if c.Root.Password != "" {
-		secrets = append(secrets, c.Root.Password)
-	}
 	for _, path := range glob.In(c.Dir, "*/*-key.pem") {
 		text, err := bounded.ReadFile(path, bounded.Text)
 		if err != nil {

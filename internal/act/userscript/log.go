@@ -70,7 +70,7 @@ func lastBytes(data []byte, n int) []byte { return data[max(len(data)-n, 0):] }
 
 // masker returns the Masker for the output of a command, which may also inherit this process's environment.
 func masker(command, env, secrets []string) *secret.Masker {
-	return secret.NewMasker(slices.Concat(os.Environ(), env), command, secrets...)
+	return new(secret.Masker).Learn(slices.Concat(os.Environ(), env), command, secrets...)
 }
 
 // markTruncated marks a masked line as truncated. It also removes the end of the line, because a secret that was cut in half

@@ -18,7 +18,7 @@ func TestLogIsBounded(t *testing.T) {
 	} {
 		var stepBytes atomic.Int64
 		script := shellScript(t, "echo first; "+lines+"; printf last")
-		script.Secrets = []string{"hunter2hunter2"}
+		script.Masker = masker(nil, nil, []string{"hunter2hunter2"})
 		script.Step = func(name string) { stepBytes.Add(int64(len(name))) }
 		if code, err := script.Run(t.Context()); code != 0 || err != nil {
 			t.Fatalf("%s: got exit code %d, %v; want 0", name, code, err)

@@ -4,16 +4,19 @@ package userscript
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/sys/secret"
 )
 
 // Runner is a capability.Workplace or a *Host.
@@ -29,8 +32,8 @@ type Script struct {
 	Dir     string // the working directory
 	// Log is the file to which the output is appended. Only the beginning and the end of a large log are kept.
 	Log string
-	// Secrets are masked in the log, in addition to those that the package secret recognizes.
-	Secrets []string
+	// Masker is the run's, or nil. It masks the output, and learns the secrets of the command and its environment.
+	Masker *secret.Masker
 	// Step, if not nil, is called with the name of each step that the script announces, up to maxSteps times.
 	Step func(name string)
 
@@ -107,10 +110,11 @@ func (s Script) openOutput() (output *os.File, logDone <-chan struct{}, err erro
 
 // copyLines copies the output to the log until EOF. It reports steps, and calls onEndMark when it reads endMark.
 func (s Script) copyLines(log *os.File, output *bufio.Reader, onEndMark func()) {
-	mask := masker(s.Command, s.Env, s.Secrets)
+	mask := cmp.Or(s.Masker, new(secret.Masker)).Learn(slices.Concat(os.Environ(), s.Env), s.Command)
+	lines := mask.NewOutput()
 	for steps := 0; ; {
 		line, truncated, hasEndMark, err := readLine(output)
-		line = mask.Mask(line)
+		line = lines.Mask(line)
 		if truncated {
 			line = markTruncated(line, mask)
 		}

@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 )
 
 // Placeholder replaces a secret.
@@ -18,7 +19,7 @@ const (
 	minBytes = 4
 	// wordBytes is the length below which such a value is masked only as a whole word, because other words may contain it by chance.
 	wordBytes = 8
-	// maxValues limits the values that a Masker learns from text.
+	// maxValues limits the values that a Masker learns from one Output.
 	maxValues = 100
 	// argument matches a word of a shell or a JSON string.
 	argument = `((?:'[^'\n]*'|\\')+|"[^"\n]*"|[^\s'"]\S*)`
@@ -36,10 +37,12 @@ var (
 	named = regexp.MustCompile(`([\w.-]+)=|"([\w.-]+)": ?|(?:^|\s)(--?[a-zA-Z][\w.-]*)[ \t]+`)
 	value = regexp.MustCompile(`^` + argument)
 	// embedded matches a password in a URL, in a login of the form USER:PASSWORD, and in an HTTP header. One of its groups is the password.
-	embedded = regexp.MustCompile(`://[^\s/:@]*:([^\s/]+)@|(?:(?:^|\s)(?:--user|-u)[= ]|_USER=)['"]?[\w.@-]+:([^\s'"]+)|` +
+	// A URL's password may have slashes, unless it would start with a port.
+	embedded = regexp.MustCompile(`://[^\s/:@]*:([^\s/]+)@|://[^\s/:@\[]*:((?:\d?[^\s\d"]|\d+[a-zA-Z+])[^\s@"]*)@|` +
+		`(?:(?:^|\s)(?:--user|-u)[= ]|_USER=)['"]?[\w.@-]+:([^\s'"]+)|` +
 		`(?i:authorization: *(?:bearer|basic|token) +|x-[\w-]*(?:token|key): *)([^\s'"]+)`)
 	// harmless matches the values of switches, those of etcd's --auth-token, and references to a secret.
-	harmless = regexp.MustCompile(`^(?i:|true|false|yes|no|none|null|simple|jwt,.*|\d{1,5}|\$\{?\w+\}?|\[secret\].*)$`)
+	harmless = regexp.MustCompile(`^(?i:|true|false|yes|no|none|null|simple|jwt,.*|\d{1,5}|\$\{?\w+\}?|\[secret\]\S*)$`)
 )
 
 // isSecretName reports whether the name of a variable or a flag suggests that its value is secret.
@@ -50,24 +53,26 @@ func isSecretName(name string) bool {
 }
 
 // isSecretValue reports whether the value of a secret-like name can be a secret, rather than the file that holds it.
-func isSecretValue(text string) bool {
-	if strings.Contains(text, "/") {
-		if _, err := os.Stat(text); err == nil {
-			return false
-		}
+func isSecretValue(text string) bool { return !isFile(text) && !harmless.MatchString(text) }
+
+// isFile reports whether text is the path of an existing file, with a directory.
+func isFile(text string) bool {
+	if !strings.Contains(text, "/") {
+		return false
 	}
-	return !harmless.MatchString(text)
+	_, err := os.Stat(text)
+	return err == nil
 }
 
-// Masker masks the secrets of one script. It remembers those that it has seen with their names, so it is not safe for concurrent use.
+// Masker masks the secrets of one run. It remembers those that it has seen with their names, so that what one program has revealed is also
+// masked in the text of another. The zero value is ready for use, and safe for concurrent use.
 type Masker struct {
-	values  []string // the longest first
-	learned int
+	mu     sync.RWMutex
+	values []string // the longest first
 }
 
-// NewMasker returns a Masker for the output of a command. env has entries of the form NAME=VALUE. known lists further secrets.
-func NewMasker(env, argv []string, known ...string) *Masker {
-	m := &Masker{}
+// Learn adds the secrets of a command, and returns m. env has entries of the form NAME=VALUE. known lists further secrets.
+func (m *Masker) Learn(env, argv []string, known ...string) *Masker {
 	for _, text := range known {
 		m.add(text)
 	}
@@ -89,6 +94,8 @@ func NewMasker(env, argv []string, known ...string) *Masker {
 
 // add adds each line of a secret, also as `set -x` quotes it.
 func (m *Masker) add(text string) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
 	for line := range strings.Lines(text) {
 		line = strings.TrimSpace(line)
 		for _, form := range []string{line, strings.ReplaceAll(line, "'", `'\''`)} {
@@ -102,6 +109,8 @@ func (m *Masker) add(text string) {
 
 // Longest returns the length of the longest secret. Text that is cut off can end in part of one, which Mask does not recognize.
 func (m *Masker) Longest() int {
+	m.mu.RLock()
+	defer m.mu.RUnlock()
 	if len(m.values) == 0 {
 		return 0
 	}
@@ -110,25 +119,17 @@ func (m *Masker) Longest() int {
 
 // Mask replaces the secrets in text with Placeholder.
 func (m *Masker) Mask(text string) string {
-	text = m.maskValues(text)
+	output := m.NewOutput()
 	var masked strings.Builder
-	done := 0
-	for _, at := range find(text) {
-		if at[0] >= done {
-			masked.WriteString(text[done:at[0]] + Placeholder)
-		}
-		done = max(done, at[1])
-		found := text[at[0]:at[1]]
-		isProse := strings.Trim(found, "abcdefghijklmnopqrstuvwxyz") == "" // as in "--password requires a value"
-		if len(found) >= wordBytes && !isProse && m.learned < maxValues {
-			m.learned++
-			m.add(found)
-		}
+	for line := range strings.Lines(text) {
+		masked.WriteString(output.Mask(line))
 	}
-	return m.maskValues(masked.String() + text[done:])
+	return m.maskValues(masked.String()) // a later line may have revealed a secret
 }
 
 func (m *Masker) maskValues(text string) string {
+	m.mu.RLock()
+	defer m.mu.RUnlock()
 	for _, secret := range m.values {
 		switch {
 		case !strings.Contains(text, secret) || strings.Contains(Placeholder, secret):
@@ -161,12 +162,14 @@ func find(text string) (found [][2]int) {
 		}
 		start, end := group(at)
 		name := text[next+start : next+end]
-		isSeparate := at[6] >= 0
+		isAssignment, isSeparate := at[2] >= 0, at[6] >= 0
 		next += at[1]
 		if !isSecretName(name) {
 			continue
 		}
 		switch word := value.FindString(text[next:]); {
+		case isAssignment && traced.MatchString(text[:next]) && !isQuoted(text[next:]):
+			add(next, next+len(tracedValue(name, text[next:])))
 		case word == "" || isSeparate && word[0] == '-':
 		case word[0] == '"' || word[0] == '\'':
 			add(next+1, next+len(word)-1)

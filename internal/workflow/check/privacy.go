@@ -6,13 +6,11 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"slices"
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/act/userscript"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
-	"github.com/etcd-drill/etcd-drill/internal/sys/glob"
 	"github.com/etcd-drill/etcd-drill/internal/sys/problem"
 	"github.com/etcd-drill/etcd-drill/internal/testcluster/capability"
 )
@@ -45,7 +43,7 @@ func (c *backupCheck) blameTLS(failure string, logs ...[]byte) error {
 	for _, log := range logs {
 		if found := userscript.TLSErrors(log); found != nil {
 			err := fmt.Errorf("%s, possibly because the test cluster requires mutual TLS", failure)
-			return problem.Next(problem.Output(err, found[0]), "%s", remedy)
+			return problem.Next(problem.Output(err, c.Drill.Masker().Mask(found[0])), "%s", remedy)
 		}
 	}
 	return nil
@@ -87,15 +85,8 @@ func (c *backupCheck) runbookLogs() (logs [][]byte) {
 	if c.Drill.Spec().Runbook == "" {
 		return nil
 	}
-	dirs := []string{c.Drill.Run().WorkDir()}
-	for _, m := range c.handover.Members {
-		dirs = append(dirs, filepath.Dir(m.DataDir), m.DataDir)
-	}
-	paths := []string{c.Drill.Folder().RunbookLog()}
-	for _, dir := range dirs {
-		paths = slices.Concat(paths, glob.In(dir, "*.log"), glob.In(dir, "*.out"), glob.In(dir, "*.err"))
-	}
-	for _, path := range paths {
+	paths := userscript.MemberLogs(c.Drill.Run().WorkDir(), c.handover.Members)
+	for _, path := range slices.Insert(paths, 0, c.Drill.Folder().RunbookLog()) {
 		logs = append(logs, endOfFile(path))
 	}
 	return logs

@@ -14,6 +14,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/act/userscript"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/internal/sys/filetree"
+	"github.com/etcd-drill/etcd-drill/internal/sys/secret"
 	"github.com/etcd-drill/etcd-drill/internal/testcluster/faultcommand"
 )
 
@@ -24,6 +25,15 @@ func (d *Drill) Credentials() userscript.Credentials {
 		Root:     d.root,
 		Dir:      cmp.Or(d.certificateDir, filepath.Join(d.run.WorkDir(), "certificates")),
 	}
+}
+
+// Masker returns the masker for all text from the user's scripts and functions, and from the programs that they start.
+func (d *Drill) Masker() *secret.Masker {
+	known := []string{d.root.Password, d.limited.Password}
+	if d.security != nil {
+		known = append(known, d.Credentials().Secrets()...)
+	}
+	return d.masker.Learn(os.Environ(), nil, known...)
 }
 
 // openSecurity creates the run's certificate authority. Scripts split etcd's flags at whitespace, so their certificates get a temporary
