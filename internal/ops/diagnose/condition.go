@@ -4,10 +4,8 @@ import (
 	"cmp"
 	"errors"
 	"io/fs"
-	"maps"
 	"slices"
 
-	"github.com/etcd-drill/etcd-drill/internal/collect/probe"
 	"github.com/etcd-drill/etcd-drill/internal/ops/node"
 )
 
@@ -202,8 +200,7 @@ func (c cluster) problems(kinds ...node.ProblemKind) []node.Problem {
 	if c.Host == nil {
 		return nil
 	}
-	failedTLS := !c.members.local().is(Serving) &&
-		slices.ContainsFunc(slices.Collect(maps.Values(c.Responses)), func(r probe.Response) bool { return isRejection(r.Err) })
+	failedTLS := !c.members.local().is(Serving) && c.hasFailedTLS()
 	return slices.DeleteFunc(slices.Clone(c.Host.Problems), func(p node.Problem) bool {
 		isConfirmed := p.Kind == node.ProblemCertificate && failedTLS
 		counts := p.Certain || p.Kind == node.ProblemClient || isConfirmed

@@ -34,8 +34,8 @@ func (m Member) checkCertificates(p *problems, want Expected, now time.Time) {
 	if strings.Contains(values[flagListenClient]+values[flagClientURLs], "https://") {
 		c.checkFiles("", true)
 	}
-	if strings.Contains(values[flagListenPeer]+strings.Join(want.PeerURLs, ","), "https://") && c.checkFiles(peerPrefix, want.HasPeers) {
-		c.checkPeerIdentity(want)
+	if m.hasPeerTLS(want.PeerURLs) {
+		c.checkFiles(peerPrefix, want.HasPeers)
 	}
 	// etcd itself does not need kubeadm's client certificate, so it is only worth mentioning along with the others.
 	healthCheck := filepath.Join(filepath.Dir(values[flagCA]), "healthcheck-client.crt")
@@ -45,6 +45,10 @@ func (m Member) checkCertificates(p *problems, want Expected, now time.Time) {
 			(*p)[len(*p)-1].Renew = fault.renew
 		}
 	}
+}
+
+func (m Member) hasPeerTLS(peerURLs []string) bool {
+	return strings.Contains(m.Startup.values[flagListenPeer]+strings.Join(peerURLs, ","), "https://")
 }
 
 // checkAPIServerClient detects that kubeadm's certificate for kube-apiserver has expired, which it does together with etcd's own.
@@ -157,14 +161,24 @@ func (c certificateCheck) kubeadmName(path string) string {
 	return "etcd-" + name
 }
 
-// checkPeerIdentity checks that the other members can accept the peer certificate, if they trust the same CA as this one.
-func (c certificateCheck) checkPeerIdentity(want Expected) {
+// CheckPeerIdentity checks that the other members can accept the peer certificate, if they trust the same CA as this one. peerURLs are the
+// member's URLs in the member list, because the others do not dial the ones that it advertises. Files that Check objects to are skipped.
+func (m Member) CheckPeerIdentity(peerURLs []string) []Problem {
+	c := certificateCheck{Member: m, now: time.Now(), problems: new(problems), reported: map[string]bool{}}
+	if m.Startup == nil || !m.hasPeerTLS(peerURLs) || !c.checkFiles(peerPrefix, true) {
+		return nil
+	}
+	c.verifyPeerCertificate(peerURLs)
+	return *c.problems
+}
+
+func (c certificateCheck) verifyPeerCertificate(peerURLs []string) {
 	values := c.Startup.values
 	path := values[peerPrefix+flagCert]
 	text, _ := bounded.ReadFile(path, bounded.Text) // checkFiles has read it
 	chain := parseCertificates(text)
 	config, err := Certificates{CA: values[peerPrefix+flagCA]}.Config()
-	if !want.HasPeers || len(chain) == 0 || err != nil || slices.Contains(c.Startup.suppliedTLS, peerPrefix+flagCA) {
+	if len(chain) == 0 || err != nil || slices.Contains(c.Startup.suppliedTLS, peerPrefix+flagCA) {
 		return
 	}
 	options := x509.VerifyOptions{Intermediates: x509.NewCertPool(), CurrentTime: c.now}
@@ -172,7 +186,7 @@ func (c certificateCheck) checkPeerIdentity(want Expected) {
 	for _, intermediate := range chain[1:] {
 		options.Intermediates.AddCert(intermediate)
 	}
-	for _, peerURL := range want.PeerURLs {
+	for _, peerURL := range peerURLs {
 		if parsed, parseErr := url.Parse(peerURL); parseErr == nil {
 			options.DNSName = parsed.Hostname()
 			if _, err = chain[0].Verify(options); err == nil {

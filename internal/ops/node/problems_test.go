@@ -183,6 +183,7 @@ func TestCertificates(t *testing.T) {
 		c.spoil(dir)
 		m := discover(t, Options{Root: root})
 		problems := m.Check(t.Context(), Expected{Name: m.Name, PeerURLs: m.PeerURLs, HasPeers: true})
+		problems = append(problems, m.CheckPeerIdentity(m.PeerURLs)...)
 		if got := summarize(problems); got != c.want {
 			t.Errorf("%s: got %+v, want %q", name, problems, c.want)
 		}
@@ -190,6 +191,19 @@ func TestCertificates(t *testing.T) {
 			if !slices.ContainsFunc(problems, func(p Problem) bool { return strings.Contains(p.Text, text) }) {
 				t.Errorf("%s: got %+v, want a mention of %q", name, problems, text)
 			}
+		}
+	}
+}
+
+func TestPeerCertificateIsComparedWithTheMemberList(t *testing.T) {
+	root := newRoot(t, map[string]string{etcdPath: etcdManifest})
+	dir := root + "/etc/kubernetes/pki/etcd/"
+	writeCertificate(t, dir+"peer", time.Now().Add(time.Hour))
+	check(t, os.Link(dir+"peer.crt", dir+"ca.crt"))
+	m := discover(t, Options{Root: root})
+	for listed, want := range map[string]string{"https://192.0.2.2:2380": "", "https://cp2.test:2380": "certificate?"} {
+		if got := m.CheckPeerIdentity([]string{listed}); summarize(got) != want {
+			t.Errorf("listed at %s: got %+v, want %q", listed, got, want)
 		}
 	}
 }

@@ -54,6 +54,9 @@ func (op *operation) checkSettings(ctx context.Context, members Members, self Me
 		DatabaseBytes: source.SizeBytes,
 		Version:       version,
 	}))
+	if len(members) > 1 {
+		problems = append(problems, op.Local.CheckPeerIdentity(self.PeerURLs)...)
+	}
 	for _, problem := range problems {
 		notices = append(notices, noticef(noticeSettings, "%s.", problem.Text))
 	}
