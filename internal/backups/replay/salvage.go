@@ -49,7 +49,7 @@ func (r *replay) keepCorruptBackup() {
 }
 
 func isCorruption(err error) bool {
-	return recovery.ProvedBad(err) || errors.Is(err, recovery.ErrNotBackup)
+	return recovery.ProvedBad(err) && !errors.Is(err, recovery.ErrV2Backup) || errors.Is(err, recovery.ErrNotBackup)
 }
 
 // salvageIfShort looks for a base in the corrupt databases, once, unless one of the plans reaches as far as that base would. It reports

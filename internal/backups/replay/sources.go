@@ -113,6 +113,10 @@ func (r *replay) openMember(ctx context.Context, layout memberfiles.Layout, give
 	if err != nil {
 		return err
 	}
+	if files.IsV2Backup() {
+		files.Close()
+		return r.skipUnusable(given, &recovery.SourceError{Path: given, Fault: recovery.ErrV2Backup})
+	}
 	if r.OptionalBackup && hasNoEntry(files.WAL) {
 		r.skipped = append(r.skipped, fmt.Errorf("%s was skipped, because it has no readable entry", shell.Path(nameOf(layout.WALDir))))
 		files.Close()

@@ -231,7 +231,7 @@ func holdingsOf(files *memberfiles.Files, revision int64) Holdings {
 	h.Writes = h.Writes || h.Remains
 	if files.WAL != nil && files.WAL.Last().Index > 0 {
 		h.Index = max(h.Index, files.WAL.Commit)
-		h.WholeWAL = files.WAL.StartsEmpty()
+		h.WholeWAL = files.WAL.StartsEmpty() && !files.IsV2Backup()
 		hasUnknownPast := !h.WholeWAL && revision == 0
 		h.Writes = h.Writes || hasUnknownPast || files.WritesAfter(0) > 0
 	}

@@ -67,6 +67,9 @@ func describeWAL(files *memberfiles.Files, source *recovery.Source) {
 	case len(files.WAL.Damage) > 0:
 		noteCorruption(source, fmt.Sprintf("the WAL cannot be read at %s, so it may have had writes that the database lacks. %s",
 			files.WAL.Damage[0], remedy))
+	case files.WALIsBehind() && len(source.Members) == 0: // that command removes the members, and renumbers the WAL's entries
+		warn("the WAL ends before the database, as in a copy from `etcdctl backup --with-v3` of etcd 3.4. " +
+			"If the member crashed, a restore would lose any writes stored only in the WAL")
 	case files.WALIsBehind():
 		noteCorruption(source, "the WAL has been cut short and ends before the database, so it may have had further writes. "+remedy)
 	case files.WAL.CutShort: // it may have lost only the space that etcd allocates in advance
