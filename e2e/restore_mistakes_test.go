@@ -49,7 +49,7 @@ var _ = Describe("restore catches a mistake:", func() {
 		cluster.stop(ctx)
 
 		By("specifying the name of a different member")
-		Expect(string(a.restored(ctx, backup, "--dry-run", "--name", "b").Err.Contents())).To(ContainSubstring("belongs to member a"))
+		a.expectRefusal(ctx, 2, restore.ErrOtherMemberData, backup, "--dry-run", "--name", "b")
 
 		By("restoring c without the plan that a printed")
 		planArgs := a.restored(ctx, backup).line()

@@ -177,7 +177,7 @@ func TestNotices(t *testing.T) {
 		"another cluster":     {func(s *situation) { s.see("a", otherCluster) }, []noticeKind{noticeOtherCluster, noticeOtherFiles}},
 		"same data as backup": {arrange: localRevision(100, true)},
 		"newer data":          {localRevision(101, true), []noticeKind{noticeNewerData}},
-		"a different history": {localRevision(101, false), []noticeKind{noticeOtherData}},
+		"a different history": {localRevision(101, false), []noticeKind{noticeRisk}},
 		"a newer member on a different host": {
 			func(s *situation) { s.see("b", oldCluster).Revision = 101 },
 			[]noticeKind{noticeOldMembers, noticeNewerMember},

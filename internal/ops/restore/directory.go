@@ -54,11 +54,6 @@ func (op *operation) openDataDir() (*datadir.Dir, error) {
 
 // leftoverNotices returns the warnings about local data that a restore does not carry over or does not replace.
 func leftoverNotices(local node.Member, files *memberfiles.Files, b backup) (notices []notice) {
-	if keys := files.V2Keys(); keys > 0 && b.file() != files.DB() { // the backup has its own warning
-		notices = append(notices, noticef(noticeV2Keys, "The local data has about %s. No snapshot contains such keys, so the restored "+
-			"cluster will not have them. Clients such as Patroni and flannel may still use the v2 API.",
-			english.Plural(int(keys), "v2 API key", "")))
-	}
 	if writes := files.WritesAfterBackup(b.source); writes > 0 {
 		notices = append(notices, noticef(noticeLaterWrites, "The local WAL has %s that came after the backup. To recover them, run "+
 			"`etcd-drill replay %s %s --save recovered.db`, and restore that file instead.",

@@ -26,8 +26,6 @@ var (
 	ErrHasQuorum = errors.New("the old cluster still has quorum")
 	// ErrQuorumUnknown means that enough members of the old cluster are running for quorum, but that they could not be read.
 	ErrQuorumUnknown = errors.New("it is unknown whether the old cluster has quorum")
-	// ErrUnrelatedData means that the local data is not from the backup's cluster, and that nobody has agreed to replace it.
-	ErrUnrelatedData = errors.New("the local data does not share the backup's history, and --yes does not accept that risk")
 	// ErrOutsider means that a member of the old cluster is running, and that the plan would not replace it.
 	ErrOutsider = errors.New("a member of the old cluster is still running but is not in the plan")
 	// ErrUnidentified means that a server responds at a member's address, but does not reveal its cluster.
@@ -50,4 +48,18 @@ var (
 	ErrNotConfirmed = errors.New("not confirmed")
 	// ErrNothingToUndo means that the data directory has no record of the restore, or that a later restore must be undone first.
 	ErrNothingToUndo = errors.New("cannot undo the restore")
+)
+
+// The risks, each of which is a reason for refusing a restore unless somebody accepts it.
+var (
+	// ErrUnrelatedData means that the local data is not from the backup's cluster.
+	ErrUnrelatedData = errors.New("the local data does not share the backup's history")
+	// ErrOtherMemberData means that the local data was written by a member other than the one that is being restored.
+	ErrOtherMemberData = errors.New("the local data belongs to a different member")
+	// ErrSecondPlan means that no plan was specified, although other members have been restored and this one could join them.
+	ErrSecondPlan = errors.New("a new plan would separate this node from the members that have already been restored")
+	// ErrV2Keys means that the local data or the backup's data directory has keys of the v2 API.
+	ErrV2Keys = errors.New("the restore would drop the v2 API keys")
+	// ErrCorruptDatabase means that the backup can be restored, but that its database is corrupt.
+	ErrCorruptDatabase = errors.New("the backup's database is corrupt")
 )

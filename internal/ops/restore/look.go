@@ -59,9 +59,13 @@ func (op *operation) prepare(ctx context.Context, b backup) (s situation, notice
 			notices = append(notices, suspectNotices(b.source)...)
 		}
 	}
+	s.localV2Keys = files.V2Keys()
 	leftovers := leftoverNotices(op.Local, files, b)
 	if err := checkNotEmpty(b.source, op.Force); err != nil {
-		op.warnings(leftovers)
+		op.warnings(slices.Concat(leftovers, warningsOf(s.v2KeysRisk())))
+		return s, nil, err
+	}
+	if s.corruption, err = b.databaseCorruption(ctx); err != nil {
 		return s, nil, err
 	}
 	return s, slices.Concat(b.notices(op.service() != nil), settingsNotices, leftovers, notices), nil

@@ -44,24 +44,21 @@ func checkRestoredWAL(status datadir.Status) error {
 			"etcd's --wal-dir. Otherwise, specify the same directories as before%s", ifLost)
 }
 
-// otherOwner returns the name of the member that the local data belongs to, if that is a different member of the plan.
-func (s situation) otherOwner() string {
-	for _, m := range slices.Concat(s.local.live.Members, s.source.Members) {
-		if m.ID == s.local.owner && s.self.Name != "" && m.Name != s.self.Name && s.members.index(m.Name) >= 0 {
-			return m.Name
-		}
-	}
-	return ""
+// restoredElsewhere returns the other members that seem to have been restored with a plan that this node has not used. Such a member is
+// ahead of the backup, in a cluster that is recorded neither in the backup nor in this node's journal.
+func (s situation) restoredElsewhere() []sighting {
+	return slices.DeleteFunc(slices.Clone(s.running.members), func(m sighting) bool {
+		isOtherMember := !m.IsAt(s.self.PeerURLs) && m.IsAt(s.members.peerURLs())
+		isBehind := m.Revision > 0 && m.Revision <= s.source.RestorePoint
+		isRecorded := m.sharesMember(s.source) || slices.Contains(s.local.earlierClusters(), m.Cluster) ||
+			slices.ContainsFunc(s.local.jobs, func(j job) bool { return m.sharesMember(j.kept) })
+		return !isOtherMember || isBehind || isRecorded
+	})
 }
 
-// checkSamePlan refuses to print the last restore's --plan command again if another member seems to have been restored with a different
-// plan. Such a member is ahead of the backup, in a cluster that is recorded neither in the backup nor on this node.
+// checkSamePlan refuses to print the last restore's --plan command again if another member has been restored with a different plan.
 func (s situation) checkSamePlan() error {
-	others := slices.DeleteFunc(slices.Clone(s.running.members), func(m sighting) bool {
-		return m.IsAt(s.self.PeerURLs) || !m.IsAt(s.members.peerURLs()) || m.Revision > 0 && m.Revision <= s.source.RestorePoint ||
-			m.sharesMember(s.source) || slices.Contains(s.local.earlierClusters(), m.Cluster) ||
-			slices.ContainsFunc(s.local.jobs, func(j job) bool { return m.sharesMember(j.kept) })
-	})
+	others := s.restoredElsewhere()
 	if len(others) == 0 {
 		return nil
 	}

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/internal/ops/datadir"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
@@ -78,17 +77,6 @@ func TestQuorumRefusalSuggestsThePlan(t *testing.T) {
 		if strings.Contains(before, "--plan") == isBackupCluster || strings.Contains(after, "--plan") != isBackupCluster {
 			t.Errorf("isBackupCluster = %t: got %v, want --plan after the replace advice if true, before it if false",
 				isBackupCluster, s.refusal())
-		}
-	}
-}
-
-func TestDataOfAnotherMember(t *testing.T) {
-	for owner, want := range map[string]string{"a": "", "b": "b", "renamed": ""} {
-		s := newSituation(t)
-		s.local.owner = 7
-		s.local.live.Members = []ledger.MemberSeat{{ID: 7, Name: owner}}
-		if got := s.otherOwner(); got != want {
-			t.Errorf("data of %s: got %q, want %q", owner, got, want)
 		}
 	}
 }

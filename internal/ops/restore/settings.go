@@ -23,7 +23,6 @@ var (
 
 const (
 	noticeSettings    noticeKind = "settings"
-	noticeV2Keys      noticeKind = "v2 keys"
 	noticeLaterWrites noticeKind = "later writes"
 	noticeMemberID    noticeKind = "member ID"
 )
