@@ -25,7 +25,8 @@ cd /run/work
 printf '[Service]\nExecStart=/usr/local/bin/etcd --name own --data-dir /var/lib/etcd\n' >/etc/systemd/system/etcd.service
 etcd --name own --data-dir /var/lib/etcd >etcd.log 2>&1 &
 printf '#!/bin/sh\ntouch /run/systemctl-called\n[ "$1" != stop ] || kill %s\n' $! >/run/bin/systemctl
-chmod +x /run/bin/systemctl
+printf '#!/bin/sh\necho "$*" >>/run/ssh-called\n' >/run/bin/ssh
+chmod +x /run/bin/*
 PATH=/run/bin:$PATH
 etcdctl --endpoints 127.0.0.1:2379 --dial-timeout 1m --command-timeout 1m put mine precious
 etcdctl --endpoints 127.0.0.1:2379 snapshot save backup.db
@@ -39,7 +40,10 @@ END
 sed 's|/backups/etcd.db|$DRILL_BACKUP|' five.sh >half.sh
 printf '#!/bin/sh\necho "started with $DRILL_BACKUP"\nexit 1\n' >harmless.sh
 sed '1a# etcd-drill: allow-host-commands' harmless.sh >confirmed.sh
+printf 'members: 1\nkeys: 10\nsteps: [{backup: a}, {restore: a}]\n' >s.yaml
 chmod +x *.sh
+script() { name=$1; shift; printf '%s\n' "$@" >$name; chmod +x $name; }
+save='etcdctl --endpoints "${DRILL_ENDPOINTS%%,*}" snapshot save "$DRILL_STORE/etcd.db"'
 exits() { want=$1; shift; code=0; "$PROGRAM" "$@" || code=$?; [ $code = $want ] || { echo "$*: exit code $code"; exit 1; }; }
 untouched() {
   [ ! -e /run/systemctl-called ]
@@ -82,6 +86,44 @@ exits 64 check backup.db --runbook ./harmless.sh
 		))
 	})
 
+	It("is stopped when its etcdctl would reach this machine's own etcd", func(ctx SpecContext) {
+		Expect(onHostWithOwnEtcd(ctx, `
+script save.sh '#!/bin/sh' 'etcdctl del mine || :' "$save"
+exits 64 rehearse --scenario s.yaml --backup-command ./save.sh --tls=false >&2`)).To(
+			ContainSubstring("it runs etcdctl against 127.0.0.1:2379, which was listening before the test began"))
+	})
+
+	DescribeTable("is stopped where a parser cannot see it", Label("nightly"), func(ctx SpecContext, script, want string) {
+		// Without its unit and its usual directory, etcd-drill does not know of this machine's member.
+		const hide = "rm /etc/systemd/system/etcd.service; mv /var/lib/etcd /var/lib/hidden\n"
+		Expect(onHostWithOwnEtcd(ctx, hide+script+" >&2\n[ ! -e /run/ssh-called ]\nmv /var/lib/hidden /var/lib/etcd")).To(ContainSubstring(want))
+	},
+		Entry("in a runbook", `script r.sh '#!/bin/sh' 'etcdctl --endpoints localhost:2379 del mine; : $DRILL_BACKUP'
+exits 64 rehearse --runbook ./r.sh --members 1 --keys 10`, "runs etcdctl against localhost:2379"),
+		Entry("in the runbook of a check", `script r.sh '#!/bin/sh' 'for tool in ssh; do $tool a reboot; done'
+exits 64 check backup.db --runbook ./r.sh`, "runs ssh"),
+		Entry("in a restore command", `script r.sh '#!/bin/sh' 'echo systemctl stop a | sh'
+exits 64 rehearse --scenario s.yaml --restore-command ./r.sh`, "runs systemctl"),
+		Entry("in a check's script, which avoids its PATH", `script v.sh '#!/bin/sh' 'ETCDCTL_ENDPOINTS= "$PROGRAM" etcdctl del mine; true'
+exits 64 check backup.db --verify ./v.sh --tls=false`, "runs etcdctl against 127.0.0.1:2379"),
+	)
+
+	It("is stopped if it is written in Python", Label("nightly"), func(ctx SpecContext) {
+		if _, err := exec.LookPath("python3"); err != nil {
+			needs.Missing(GinkgoT(), "python3")
+		}
+		Expect(onHostWithOwnEtcd(ctx, `
+script save.py '#!/usr/bin/env python3' 'import subprocess' 'subprocess.run(["systemctl", "stop", "a"])'
+exits 64 rehearse --scenario s.yaml --backup-command ./save.py >&2`)).To(ContainSubstring("it runs systemctl"))
+	})
+
+	It("is not suspected because of an upload or a message", Label("nightly"), func(ctx SpecContext) {
+		onHostWithOwnEtcd(ctx, `
+script save.sh '#!/bin/sh' 'log() { echo "$*"; }' "$save" 'ssh a "cat >b" <"$DRILL_STORE/etcd.db"' 'log "now systemctl stop etcd"'
+exits 0 rehearse --scenario s.yaml --backup-command ./save.sh
+grep 'cat >b' /run/ssh-called`)
+	})
+
 	It("is not the only risk, so any other script runs only if a comment confirms it", Label("nightly"), func(ctx SpecContext) {
 		Expect(onHostWithOwnEtcd(ctx, "exits 1 check backup.db --runbook ./confirmed.sh")).To(ContainSubstring("started with /"))
 	})
@@ -90,20 +132,19 @@ exits 64 check backup.db --runbook ./harmless.sh
 		Expect(onHostWithOwnEtcd(ctx, `
 mkdir share; cp backup.db share
 printf '#!/bin/sh\nmkdir $DRILL_STORE/share; mount --bind /run/work/share $DRILL_STORE/share; exit 1\n' >save.sh; chmod +x save.sh
-printf 'members: 1\nkeys: 10\nsteps: [{backup: a}, {restore: a}]\n' >s.yaml
 exits 1 rehearse --scenario s.yaml --backup-command ./save.sh --keep none >&2
 [ -e share/backup.db ]`)).To(And(MatchRegexp(`still mounted at \S+/store/share,`), Not(ContainSubstring("rm -r"))))
 	})
 
 	It("is refused by drill.Rehearse before there is a run directory", func(ctx SpecContext) {
 		spec := drill.DefaultSpec()
-		spec.Runbook = processUser().put("restore.sh", []byte("#!/bin/sh\necho systemctl\n"))
+		spec.Runbook = processUser().put("restore.sh", []byte("#!/bin/sh\nexit\nsystemctl\n"))
 		Expect(os.Chmod(spec.Runbook, 0o700)).To(Succeed())
 		folder := filepath.Join(filepath.Dir(spec.Runbook), "run")
 		runtime := processUser().runtime(ctx)
 		DeferCleanup(runtime.Close)
 		_, err := drill.Rehearse(ctx, spec, drill.Options{Runtime: runtime, Worker: worker(), Folder: folder, StateDir: tempPath("state")})
-		Expect(err).To(And(MatchError(drill.ErrUsage), MatchError(ContainSubstring("mentions systemctl"))))
+		Expect(err).To(And(MatchError(drill.ErrUsage), MatchError(ContainSubstring("runs systemctl"))))
 		Expect(folder).NotTo(BeADirectory())
 	})
 })

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcd-drill/etcd-drill/internal/act/hostguard"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
 )
@@ -20,10 +21,10 @@ import (
 // Other files are left out, because they may be large backups, or secrets that are short enough to be guessed from a digest.
 func Digests(argv []string) (digests []report.ScriptFile) {
 	files := CommandFiles(argv)
-	for i := 0; i < len(files) && i < maxScripts; i++ { // the loop adds files
+	for i := 0; i < len(files) && i < hostguard.MaxScripts; i++ { // the loop adds files
 		digests = append(digests, report.ScriptFile{Path: files[i], SHA256: digestOf(files[i])})
-		for _, path := range scanFile(files[i], ownMembers{}).scripts {
-			if !slices.ContainsFunc(files, func(file string) bool { return resolveLinks(file) == resolveLinks(path) }) {
+		for _, path := range hostguard.ScriptsOf(files[i]) {
+			if !slices.ContainsFunc(files, func(file string) bool { return hostguard.ResolveLinks(file) == hostguard.ResolveLinks(path) }) {
 				files = append(files, path)
 			}
 		}
@@ -47,13 +48,13 @@ func CommandFiles(argv []string) (files []string) {
 		argv = argv[1+command:]
 	}
 	for i, word := range argv {
-		mentioned, _ := splitCommandLine([]string{word})
-		if len(mentioned) == 0 || slices.Contains(files, mentioned[0]) {
+		mentioned := hostguard.FileOf(word)
+		if mentioned == "" || slices.Contains(files, mentioned) {
 			continue
 		}
-		isInterpreted := len(files) == 0 && isRegularFile(word) && (hasSourceExtension(word) || i == 1 && isInterpreter(argv[0]))
-		if isScript(mentioned[0]) || isInterpreted || isPlaybook(argv, i) {
-			files = append(files, mentioned[0])
+		isInterpreted := len(files) == 0 && hostguard.IsRegularFile(word) && (hasSourceExtension(word) || i == 1 && isInterpreter(argv[0]))
+		if hostguard.IsScript(mentioned) || isInterpreted || isPlaybook(argv, i) {
+			files = append(files, mentioned)
 		}
 	}
 	if len(files) == 0 && len(argv) > 0 {
@@ -65,7 +66,7 @@ func CommandFiles(argv []string) (files []string) {
 // isPlaybook reports whether the word at index i is a YAML file that is not the value of a flag.
 func isPlaybook(argv []string, i int) bool {
 	isYAML := slices.Contains([]string{".yml", ".yaml"}, filepath.Ext(argv[i]))
-	return i > 0 && isYAML && isRegularFile(argv[i]) && !takesSecretFile(argv[i-1])
+	return i > 0 && isYAML && hostguard.IsRegularFile(argv[i]) && !takesSecretFile(argv[i-1])
 }
 
 // takesSecretFile reports whether a word is a flag whose name suggests that its value is a file with credentials.

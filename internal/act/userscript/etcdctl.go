@@ -4,11 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 
+	"github.com/etcd-drill/etcd-drill/internal/act/hostguard"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
@@ -26,7 +26,7 @@ func WrapEtcdctl(env []string, parent string) ([]string, error) {
 		rules.WriteString(unsetRule(env, "endpoints", url))
 	}
 	path := valueIn(env, "PATH")
-	etcdctl := findEtcdctl(path)
+	etcdctl := hostguard.FindTool(path, "etcdctl")
 	_, shellErr := os.Stat("/bin/sh")
 	if rules.String() == "" || etcdctl == "" || shellErr != nil || strings.ContainsRune(parent, os.PathListSeparator) {
 		return env, nil //nolint:nilerr // without a shell, the real etcdctl is the best there is
@@ -76,16 +76,6 @@ func valueIn(env []string, name string) string {
 	for _, variable := range slices.Backward(env) {
 		if value, found := strings.CutPrefix(variable, name+"="); found {
 			return value
-		}
-	}
-	return ""
-}
-
-// findEtcdctl returns the first etcdctl in the absolute directories of a PATH, or "".
-func findEtcdctl(path string) string {
-	for _, dir := range filepath.SplitList(path) {
-		if found, err := exec.LookPath(filepath.Join(dir, "etcdctl")); err == nil && filepath.IsAbs(found) {
-			return found
 		}
 	}
 	return ""

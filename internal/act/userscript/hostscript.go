@@ -5,43 +5,186 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/netip"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
+	"time"
 
+	psnet "github.com/shirou/gopsutil/v4/net"
+
+	"github.com/etcd-drill/etcd-drill/internal/act/hostguard"
 	"github.com/etcd-drill/etcd-drill/internal/ops/node"
-	"github.com/etcd-drill/etcd-drill/internal/sys/problem"
+	"github.com/etcd-drill/etcd-drill/internal/sys/filetree"
 )
 
-// ErrForRealHosts means that a runbook or a backup command is evidently meant for real hosts, and could damage this machine.
-var ErrForRealHosts = errors.New("seems to be written for real hosts")
+// HostGuard protects real hosts and this machine's own etcd from the scripts of one test. Package hostguard has the rule.
+type HostGuard struct {
+	rule hostguard.Rule // without a role
 
-// ErrOnMemberHost means that a runbook or a restore command would have permission to change a member of this machine.
-var ErrOnMemberHost = errors.New("could change a real member's data")
+	mu      sync.Mutex
+	dir     string // holds the stand-ins; empty until a script runs
+	record  string // the file with their refusals
+	refusal error
+}
 
-const (
-	// allowMarker is the text of the comment that confirms a script; see refuseHostScript.
-	allowMarker = "etcd-drill: allow-host-commands"
-	// maxScripts limits the number of files that are read for one command.
-	maxScripts = 100
-	// backupFlag specifies the only script that has no reason to stop a member or to replace its data.
-	backupFlag = "--backup-command"
-)
+// NewHostGuard notes this machine's members and listeners. Call it before the test starts a server.
+func NewHostGuard(ctx context.Context) *HostGuard {
+	rule := hostguard.Rule{Began: time.Now()}
+	for _, m := range node.FindInstalled(ctx, "/") {
+		rule.Members = append(rule.Members, hostguard.Member{
+			Description: m.String(),
+			Unit:        m.Unit,
+			Paths:       hostguard.PathsOf(m.Manifest, m.DataDir, m.WALDir),
+			Writable:    m.IsWritable(),
+		})
+	}
+	sockets, err := psnet.ConnectionsWithoutUidsWithContext(ctx, "tcp")
+	rule.ListeningUnknown = err != nil
+	for _, socket := range sockets {
+		if socket.Status == "LISTEN" {
+			address, _ := netip.ParseAddr(socket.Laddr.IP) // macOS reports the wildcard as *
+			port := uint16(socket.Laddr.Port)              //nolint:gosec // a TCP port
+			rule.Listening = append(rule.Listening, netip.AddrPortFrom(cmp.Or(address, netip.IPv4Unspecified()), port))
+		}
+	}
+	return &HostGuard{rule: rule}
+}
 
-// RefuseHostScripts returns an error wrapping ErrForRealHosts or ErrOnMemberHost if one of the commands must not run on this machine. Each
-// is a resolved command line, or nil.
-func RefuseHostScripts(ctx context.Context, runbook, backupCommand, restoreCommand []string) error {
-	if len(runbook)+len(backupCommand)+len(restoreCommand) == 0 {
+// Review returns an error wrapping hostguard.ErrRefused if one of the resolved command lines must not run on this machine.
+func (g *HostGuard) Review(commands map[hostguard.Role][]string) error {
+	for _, role := range []hostguard.Role{hostguard.Runbook, hostguard.Backup, hostguard.Restore, hostguard.Verify} {
+		rule := g.rule
+		rule.Role = role
+		if err := rule.Review(commands[role]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Refusal returns an error wrapping hostguard.ErrRefused once a stand-in has refused a command. The guard may be nil.
+func (g *HostGuard) Refusal() error {
+	if g == nil {
 		return nil
 	}
-	members := node.FindInstalled(ctx, "/")
-	return cmp.Or(
-		refuseHostScript("--runbook", runbook, members),
-		refuseHostScript(backupFlag, backupCommand, members),
-		refuseHostScript("--restore-command", restoreCommand, members),
-	)
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.refusal == nil && g.record != "" {
+		g.refusal = hostguard.Recorded(g.record)
+	}
+	return g.refusal
+}
+
+// refuse makes a reason the result of Refusal, unless it is nil or there is an earlier one.
+func (g *HostGuard) refuse(reason error) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.refusal = cmp.Or(g.refusal, reason)
+}
+
+// Close removes the stand-ins. Refusal still works afterward. The guard may be nil.
+func (g *HostGuard) Close() error {
+	if g == nil {
+		return nil
+	}
+	_ = g.Refusal() // it keeps the result
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.dir == "" {
+		return nil
+	}
+	return filetree.RemoveAll(g.dir)
+}
+
+// open creates the guard's directory and record, unless they exist.
+func (g *HostGuard) open(workDir string) (dir, record string, err error) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.record != "" {
+		return g.dir, g.record, nil
+	}
+	if strings.ContainsRune(workDir, os.PathListSeparator) { // it cannot be a part of a PATH
+		workDir = os.TempDir()
+	}
+	if g.dir, err = os.MkdirTemp(workDir, "guard-"); err != nil {
+		return "", "", err
+	}
+	file, err := os.CreateTemp(g.dir, "refusals-")
+	if err != nil {
+		return "", "", err
+	}
+	g.record = file.Name()
+	// A script may change to a different user.
+	return g.dir, g.record, errors.Join(file.Chmod(0o622), file.Close(), os.Chmod(g.dir, 0o711)) //nolint:gosec // see above
+}
+
+// StandIns puts a HostGuard's stand-ins in the PATH of one script. The zero value guards nothing.
+type StandIns struct {
+	Guard   *HostGuard
+	Role    hostguard.Role
+	WorkDir string // the run's work directory
+	// Endpoints are the test cluster's client URLs, in addition to those in the script's DRILL_ENDPOINTS.
+	Endpoints []string
+}
+
+// refusalInterval is how often a running script's record is read. The stand-in waits in the meantime.
+const refusalInterval = 50 * time.Millisecond
+
+// around calls run with an environment that has the stand-ins, and with a context that a refusal cancels. A refusal replaces run's result.
+func (s StandIns) around(ctx context.Context, argv, env []string, run func(ctx context.Context, env []string) error) error {
+	if s.Guard == nil {
+		return run(ctx, env)
+	}
+	if s.Role == hostguard.Verify { // a drill knows it only as a function, and a backup job reviews no script before its snapshot
+		s.Guard.refuse(s.Guard.Review(map[hostguard.Role][]string{s.Role: argv}))
+	}
+	if err := s.Guard.Refusal(); err != nil {
+		return err
+	}
+	variables, err := s.install(argv, env)
+	if err != nil {
+		return fmt.Errorf("create stand-ins: %w", err)
+	}
+	ctx, cancel := context.WithCancelCause(ctx)
+	exited := make(chan struct{})
+	defer close(exited)
+	go func() {
+		for ticks := time.Tick(refusalInterval); s.Guard.Refusal() == nil; {
+			select {
+			case <-ticks:
+			case <-exited:
+				return // the context is not canceled, because the script's background processes may depend on it
+			}
+		}
+		cancel(s.Guard.Refusal())
+	}()
+	err = run(ctx, slices.Concat(env, variables))
+	return cmp.Or(s.Guard.Refusal(), err)
+}
+
+func (s StandIns) install(argv, env []string) ([]string, error) {
+	dir, record, err := s.Guard.open(s.WorkDir)
+	if err != nil {
+		return nil, err
+	}
+	// Only the first path works in a PID namespace, and only the second one after the binary has been replaced.
+	running := fmt.Sprintf("/proc/%d/exe", os.Getpid())
+	program := cmp.Or(realPath(running), running)
+	if !hostguard.IsRegularFile(program) {
+		if program, err = os.Executable(); err != nil {
+			return nil, err
+		}
+	}
+	rule := s.Guard.rule
+	rule.Role = s.Role
+	rule.Confirmed = hostguard.IsConfirmed(argv)
+	rule.Endpoints = s.Endpoints
+	if s.Role != hostguard.Verify { // that script inherits the variable, if there is one
+		rule.Endpoints = slices.Concat(s.Endpoints, strings.Split(valueIn(env, "DRILL_ENDPOINTS"), ","))
+	}
+	return rule.Install(dir, cmp.Or(valueIn(env, "PATH"), os.Getenv("PATH")), program, record)
 }
 
 // OwnMemberWarning returns a warning if this machine has an etcd member of its own, and "" otherwise. subject is what is about to run.
@@ -54,69 +197,6 @@ func OwnMemberWarning(ctx context.Context, subject string) string {
 		"and can stop that etcd or delete its data."
 }
 
-// refuseHostScript reads the command line, the text files in it, and the scripts that those files refer to. members are this machine's
-// own. It always refuses a command that mentions the unit, the manifest or the data directory of one of them. Unless a comment confirms
-// the script, it also refuses:
-//
-//   - A command that mentions a tool, a path or the port of a real host, if none of the files uses a DRILL_ variable.
-//   - A runbook or a restore command that uses a tool for real hosts, or that can write to the data of one of the members.
-//
-// Comments and commands that only fetch a backup do not count. The error never quotes a script, which may contain secrets.
-func refuseHostScript(flag string, argv []string, members []node.Installed) error {
-	found := scanCommand(argv, newOwnMembers(members))
-	restores := flag != backupFlag
-	exposed := slices.IndexFunc(members, func(m node.Installed) bool { return found.sudo || m.IsWritable() })
-	switch {
-	case len(argv) == 0:
-	case found.member != mention{}:
-		return refusal(flag, ErrForRealHosts, found.member.String()+", which belongs to this machine's own etcd member: "+
-			found.member.member.String(), adaptOrObserve)
-	case found.allowed:
-	case !found.adapted && found.host != mention{}:
-		return refusal(flag, ErrForRealHosts, found.host.String()+", and no DRILL_* variable is used", adaptOrObserve+confirm)
-	case restores && found.tool != mention{}:
-		return refusal(flag, ErrForRealHosts, found.tool.String()+", which can reach a real member", adaptOrObserve+confirm)
-	case restores && exposed >= 0:
-		return refusal(flag, ErrOnMemberHost, "this machine has "+describeOwn(members[exposed:exposed+1]),
-			"Run the test on a different machine, or as a user who cannot write to that data."+confirm)
-	}
-	return nil
-}
-
-// scanCommand returns the first mention of each kind in a command's files and in its command line. A comment in one of the command
-// line's files confirms the whole command, and one in a different script confirms only that script.
-func scanCommand(argv []string, own ownMembers) (all scan) {
-	files, words := splitCommandLine(argv)
-	direct := len(files)
-	merge := func(s *scan) {
-		all.member = cmp.Or(all.member, s.memberMention())
-		all.adapted = all.adapted || s.adapted
-		if !s.allowed {
-			all.host = cmp.Or(all.host, s.host)
-			all.tool = cmp.Or(all.tool, s.tool)
-			all.sudo = all.sudo || s.sudo
-		}
-	}
-	for i := 0; i < len(files) && i < maxScripts; i++ { // the loop adds files
-		s := scanFile(files[i], own)
-		merge(s)
-		all.allowed = all.allowed || s.allowed && i < direct
-		for _, path := range s.scripts {
-			if !slices.Contains(files, path) {
-				files = append(files, path)
-			}
-		}
-	}
-	commandLine := &scan{own: own}
-	commandLine.addLine(strings.Join(words, " "), 0)
-	commandLine.adapted = false
-	if len(argv) > 0 && isScript(argv[0]) { // its arguments are not commands
-		commandLine.tool = mention{}
-	}
-	merge(commandLine)
-	return all
-}
-
 // describeOwn lists this machine's members, as the object of a sentence.
 func describeOwn(members []node.Installed) string {
 	var descriptions []string
@@ -127,69 +207,4 @@ func describeOwn(members []node.Installed) string {
 		return "its own etcd member: " + descriptions[0]
 	}
 	return "its own etcd members: " + strings.Join(descriptions, "; ")
-}
-
-// The remedies of a refusal.
-const (
-	adaptOrObserve = "Do one of these:\n" +
-		"  - Replace every command for real hosts with one that uses the test cluster's DRILL_* variables (docs/scripts.md).\n" +
-		"  - Run it unchanged on a disposable cluster, under `etcd-drill observe --require-restore` (docs/unchanged-runbook.md)."
-	confirm = "\nIf it is safe to run on this machine, add this comment to the script, or to a script that calls the command:\n" +
-		"  # " + allowMarker
-)
-
-func refusal(flag string, kind error, reason, remedy string) error {
-	refused := fmt.Errorf("%s: the command %w, so it was not run: %s.\n"+
-		"It would run on this machine with your permissions, not in a sandbox", flag, kind, reason)
-	return problem.Next(refused, "%s", remedy)
-}
-
-// splitCommandLine returns the files that a command line refers to, and its words. Only the last element of the executable's path is
-// returned, because its directory says nothing about what it does.
-func splitCommandLine(argv []string) (files, words []string) {
-	for i, word := range argv {
-		paths := []string{word, word[strings.LastIndexAny(word, "=@")+1:]} // as in --file=restore.sh
-		if path, err := exec.LookPath(word); err == nil {                  // as in sudo restore.sh
-			paths = append(paths, path)
-		}
-		if j := slices.IndexFunc(paths, isRegularFile); j >= 0 {
-			path, _ := filepath.Abs(paths[j]) // without a working directory, the file would not have been found
-			files = append(files, path)
-			if i == 0 || isScript(path) {
-				word = filepath.Base(word)
-			}
-		}
-		words = append(words, word)
-	}
-	return files, words
-}
-
-func isRegularFile(path string) bool {
-	info, err := os.Stat(path)
-	return err == nil && info.Mode().IsRegular()
-}
-
-// isScript reports whether a file has a script's extension, or is executable and starts with #!.
-func isScript(path string) bool {
-	info, err := os.Stat(path)
-	switch {
-	case err != nil || !info.Mode().IsRegular():
-		return false
-	case hasScriptExtension(path):
-		return true
-	case info.Mode()&0o111 == 0:
-		return false
-	}
-	file, err := os.Open(path)
-	if err != nil {
-		return false
-	}
-	defer file.Close() //nolint:errcheck // read-only
-	var start [2]byte
-	_, err = file.Read(start[:])
-	return err == nil && string(start[:]) == "#!"
-}
-
-func hasScriptExtension(path string) bool {
-	return slices.Contains([]string{".sh", ".bash", ".py"}, filepath.Ext(path))
 }

@@ -34,6 +34,8 @@ type Script struct {
 	Log string
 	// Masker is the run's, or nil. It masks the output, and learns the secrets of the command and its environment.
 	Masker *secret.Masker
+	// StandIns refuse the script's commands for real hosts.
+	StandIns StandIns
 	// Step, if not nil, is called with the name of each step that the script announces, up to maxSteps times.
 	Step func(name string)
 
@@ -53,8 +55,17 @@ const (
 )
 
 // Run runs the script and returns its exit code once its output is in the log. Its children keep running until s.Site is closed. When
-// the context is done, the script is stopped and the error is the context's cause.
+// the context is done, the script is stopped and the error is the context's cause. A refusal stops it too, and is then the error.
 func (s Script) Run(ctx context.Context) (code int, err error) {
+	err = s.StandIns.around(ctx, s.Command, s.Env, func(ctx context.Context, env []string) (err error) {
+		s.Env = env
+		code, err = s.run(ctx)
+		return err
+	})
+	return code, err
+}
+
+func (s Script) run(ctx context.Context) (code int, err error) {
 	output, logDone, err := s.openOutput()
 	if err != nil {
 		return 0, err

@@ -22,6 +22,8 @@ type Check struct {
 	Guard []string
 	// Secrets are masked in the output.
 	Secrets []string
+	// StandIns refuse the script's commands for real hosts. An App has none.
+	StandIns StandIns
 }
 
 // CheckResult describes how a Check exited.
@@ -47,7 +49,16 @@ const (
 //
 // If this process is killed, the guard kills the script's process group. Descendants that left the group still have the run's ID in their
 // environment, so the next run can find and kill them.
-func (c Check) Run(ctx context.Context) (CheckResult, error) {
+func (c Check) Run(ctx context.Context) (result CheckResult, err error) {
+	err = c.StandIns.around(ctx, c.Command, c.Env, func(ctx context.Context, env []string) (err error) {
+		c.Env = env
+		result, err = c.run(ctx)
+		return err
+	})
+	return result, err
+}
+
+func (c Check) run(ctx context.Context) (CheckResult, error) {
 	mark := subprocess.NameVariable + "=" + subprocess.Name(c.RunID, "verify")
 	output := tailWriter{limit: bufferedBytes}
 	cmd := exec.CommandContext(ctx, c.Command[0], c.Command[1:]...) //nolint:gosec // running the user's command is the purpose

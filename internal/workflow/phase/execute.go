@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/etcd-drill/etcd-drill/internal/act/hostguard"
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/etcd/exitcause"
 	"github.com/etcd-drill/etcd-drill/internal/report"
@@ -39,6 +40,9 @@ func (d *Drill) RunAndJudge(ctx context.Context, w Workflow, err error) error {
 	if err == nil {
 		err = w.Run(ctx)
 	}
+	if refusal := d.hostGuard.Refusal(); refusal != nil { // any other error may be its consequence
+		return spec.Usage(refusal)
+	}
 	if err != nil && ctx.Err() != nil {
 		d.stopped = context.Cause(ctx).Error()
 	}
@@ -55,6 +59,9 @@ func (d *Drill) CloseAndReport(ctx context.Context, w Workflow, err error) (repo
 		err = d.checkWholeProfile()
 	}
 	err = errors.Join(err, d.Close(ctx))
+	if !errors.Is(err, hostguard.ErrRefused) { // a script's background process may have been refused since
+		err = errors.Join(err, spec.Usage(d.hostGuard.Refusal()))
+	}
 	out := w.Report(err)
 	if out.Failure != "" {
 		out.Stopped = d.stopped

@@ -10,6 +10,7 @@ import (
 	"unicode"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/act/hostguard"
 	"github.com/etcd-drill/etcd-drill/internal/act/ownrecovery"
 	"github.com/etcd-drill/etcd-drill/internal/act/userscript"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
@@ -84,6 +85,11 @@ func CheckOwnCodeRuntime(runtime harness.Runtime) error {
 // first, there is no verdict.
 func OwnCodeTimeout(databaseBytes int64) time.Duration {
 	return 2*time.Minute + time.Duration(databaseBytes/minSaveRate)*time.Second
+}
+
+// StandIns returns the guard for a script. endpoints are the members' client URLs, unless the script gets them in DRILL_ENDPOINTS.
+func (d *Drill) StandIns(role hostguard.Role, endpoints ...string) userscript.StandIns {
+	return userscript.StandIns{Guard: d.hostGuard, Role: role, WorkDir: d.run.WorkDir(), Endpoints: endpoints}
 }
 
 // ScriptHost returns the host on which a scenario's backup and restore commands run. Close stops their processes.
