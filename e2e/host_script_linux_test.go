@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -12,6 +13,7 @@ import (
 	. "github.com/onsi/gomega"
 
 	"github.com/etcd-drill/etcd-drill/drill"
+	"github.com/etcd-drill/etcd-drill/internal/act/hostguard"
 	"github.com/etcd-drill/etcd-drill/internal/sys/needs"
 )
 
@@ -102,6 +104,8 @@ exits 64 rehearse --scenario s.yaml --backup-command ./save.sh --tls=false >&2`)
 exits 64 rehearse --runbook ./r.sh --members 1 --keys 10`, "runs etcdctl against localhost:2379"),
 		Entry("in the runbook of a check", `script r.sh '#!/bin/sh' 'for tool in ssh; do $tool a reboot; done'
 exits 64 check backup.db --runbook ./r.sh`, "runs ssh"),
+		Entry("in a runbook's backup command", `script b.sh '#!/bin/sh' "$save" 'etcdctl del mine || :'
+exits 64 rehearse --runbook ./harmless.sh --backup-command ./b.sh --members 1 --keys 10`, "--backup-command: "),
 		Entry("in a restore command", `script r.sh '#!/bin/sh' 'echo systemctl stop a | sh'
 exits 64 rehearse --scenario s.yaml --restore-command ./r.sh`, "runs systemctl"),
 		Entry("in a check's script, which avoids its PATH", `script v.sh '#!/bin/sh' 'ETCDCTL_ENDPOINTS= "$PROGRAM" etcdctl del mine; true'
@@ -134,6 +138,22 @@ mkdir share; cp backup.db share
 printf '#!/bin/sh\nmkdir $DRILL_STORE/share; mount --bind /run/work/share $DRILL_STORE/share; exit 1\n' >save.sh; chmod +x save.sh
 exits 1 rehearse --scenario s.yaml --backup-command ./save.sh --keep none >&2
 [ -e share/backup.db ]`)).To(And(MatchRegexp(`still mounted at \S+/store/share,`), Not(ContainSubstring("rm -r"))))
+	})
+
+	It("is stopped by drill.Rehearse before it reaches an older server", Label("nightly"), func(ctx SpecContext) {
+		older := must(new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0"))
+		DeferCleanup(older.Close)
+		spec := drill.DefaultSpec()
+		spec.Members = 1
+		spec.Keys = 10
+		spec.Runbook = processUser().put("restore.sh", []byte("#!/bin/sh\netcdctl --endpoints "+older.Addr().String()+" del a\n"))
+		Expect(os.Chmod(spec.Runbook, 0o700)).To(Succeed())
+		folder := filepath.Join(filepath.Dir(spec.Runbook), "run")
+		runtime := processUser().runtime(ctx)
+		DeferCleanup(runtime.Close)
+		result, err := drill.Rehearse(ctx, spec, drill.Options{Runtime: runtime, Worker: worker(), Folder: folder, StateDir: tempPath("state")})
+		Expect(err).To(And(MatchError(drill.ErrUsage), MatchError(hostguard.ErrRefused)))
+		Expect(result.Failure).To(HavePrefix("--runbook: "))
 	})
 
 	It("is refused by drill.Rehearse before there is a run directory", func(ctx SpecContext) {

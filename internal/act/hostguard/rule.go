@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"strings"
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/internal/sys/problem"
@@ -77,7 +78,7 @@ func (r Rule) checkSudo(c command) *Refusal {
 }
 
 // ErrRefused is wrapped by every refusal.
-var ErrRefused = errors.New("the script was refused")
+var ErrRefused = errors.New("the script was refused, because it could damage a real cluster")
 
 // Refusal is the reason to refuse a script. It never quotes the script, which may contain secrets.
 type Refusal struct {
@@ -85,8 +86,6 @@ type Refusal struct {
 	// Place is the subject of Finding, such as "line 2 of restore.sh". It is empty if Finding is a sentence.
 	Place   string
 	Finding string
-	// Stopped means that the script was already running.
-	Stopped bool
 	// OnMemberHost means that the script is refused for its permissions, and not for what it does.
 	OnMemberHost bool
 	// Unconditional means that the comment does not help.
@@ -107,27 +106,17 @@ func (r *Refusal) at(file string, line int) *Refusal {
 
 // err returns an error that wraps ErrRefused, and has the remedy.
 func (r *Refusal) err() error {
-	suspicion := "seems to be written for real hosts"
 	remedy := "Do one of these:\n" +
 		"  - Replace every command for real hosts with one that uses the test cluster's variables (docs/scripts.md).\n" +
 		"  - Run it unchanged on a disposable cluster, under `etcd-drill observe --require-restore` (docs/unchanged-runbook.md)."
 	if r.OnMemberHost {
-		suspicion = "could change a real member's data"
 		remedy = "Run the test on a different machine, or as a user who cannot write to that data."
 	}
 	if !r.Unconditional {
 		remedy += "\nIf it is safe to run on this machine, add this comment to the script, or to a script that calls the command:\n" +
 			"  # " + allowMarker
 	}
-	outcome, runs := "not run", "would run"
-	if r.Stopped {
-		outcome, runs = "stopped", "runs"
-	}
-	reason := r.Finding
-	if r.Place != "" {
-		reason = r.Place + " " + reason
-	}
-	refused := fmt.Errorf("%s: the command %s, so it was %s: %s.\nIt %s on this machine with your permissions, not in a sandbox",
-		r.Role, suspicion, outcome, reason, runs)
-	return problem.Next(problem.Classify(ErrRefused, refused), "%s", remedy)
+	refused := fmt.Errorf("%s: %w: %s.\nScripts run on this machine with your permissions, not in a sandbox",
+		r.Role, ErrRefused, strings.TrimSpace(r.Place+" "+r.Finding))
+	return problem.Next(refused, "%s", remedy)
 }

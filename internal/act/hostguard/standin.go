@@ -174,12 +174,11 @@ func (s settings) admit(c command) error {
 	}
 	refusal.Role = s.Rule.Role
 	refusal.Place = "it"
-	refusal.Stopped = true
 	file, err := os.OpenFile(s.Record, os.O_WRONLY|os.O_APPEND, 0)
 	if err == nil {
 		err = errors.Join(json.NewEncoder(file).Encode(refusal), file.Close())
 	}
-	return errors.Join(refusal.err(), err)
+	return errors.Join(fmt.Errorf("%w: it %s", ErrRefused, refusal.Finding), err) // the result has the remedy
 }
 
 // readBatch returns the commands that sftp will read. If they come from standard input, it replaces that with a copy.

@@ -40,8 +40,8 @@ func (d *Drill) RunAndJudge(ctx context.Context, w Workflow, err error) error {
 	if err == nil {
 		err = w.Run(ctx)
 	}
-	if refusal := d.hostGuard.Refusal(); refusal != nil { // any other error may be its consequence
-		return spec.Usage(refusal)
+	if refusal := d.scriptRefusal(); refusal != nil { // any other error may be its consequence
+		return refusal
 	}
 	if err != nil && ctx.Err() != nil {
 		d.stopped = context.Cause(ctx).Error()
@@ -60,7 +60,7 @@ func (d *Drill) CloseAndReport(ctx context.Context, w Workflow, err error) (repo
 	}
 	err = errors.Join(err, d.Close(ctx))
 	if !errors.Is(err, hostguard.ErrRefused) { // a script's background process may have been refused since
-		err = errors.Join(err, spec.Usage(d.hostGuard.Refusal()))
+		err = errors.Join(err, d.scriptRefusal())
 	}
 	out := w.Report(err)
 	if out.Failure != "" {
@@ -73,6 +73,21 @@ func (d *Drill) CloseAndReport(ctx context.Context, w Workflow, err error) (repo
 		err = d.folder.RemoveNeedlessLogs(out)
 	}
 	return out, err
+}
+
+// refusalError is a usage error that has only its reason's text, because a report shows it.
+type refusalError struct{ error }
+
+func (r refusalError) Unwrap() error { return r.error }
+
+func (refusalError) Is(target error) bool { return errors.Is(spec.ErrUsage, target) }
+
+// scriptRefusal returns a usage error if one of the user's scripts has been refused during the run.
+func (d *Drill) scriptRefusal() error {
+	if reason := d.hostGuard.Refusal(); reason != nil {
+		return refusalError{reason}
+	}
+	return nil
 }
 
 // recordCancelTime returns a function that reports when ctx was canceled, or the zero time if it has not been. Call the function once.
