@@ -1,6 +1,7 @@
 package diagnose
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -138,7 +139,7 @@ func (c cluster) compareMembers() (string, []Step) {
 		}
 		return summary, steps
 	}
-	const cause = "The other members may have restarted without their data."
+	const cause = "The other members may have been restored, or have restarted without their data."
 	if !local.is(Ahead) || c.Host.DataDir == "" {
 		steps = append(steps, Step{Text: subject(ahead, "has", "have") + " data that the cluster may lack. " + cause})
 		return summary, append(steps, c.goTo(ahead)...)
@@ -147,14 +148,50 @@ func (c cluster) compareMembers() (string, []Step) {
 	if c.Host.Data.Locked {
 		verb = "restart"
 	}
-	return summary, append(steps,
-		Step{Text: fmt.Sprintf("Do not %s %s, and keep %s. %s", verb, local.Name, shell.Path(c.Host.DataDir), cause)},
-		Step{
-			Text:        fmt.Sprintf("To keep the data of the other members, and set that of %s aside:", local.Name),
-			Script:      c.diagnoseHere(members{local}),
-			Alternative: true,
-		},
-		c.keepOwnFiles())
+	warning := []Step{{Text: fmt.Sprintf("Do not %s %s, and keep %s. %s", verb, local.Name, shell.Path(c.Host.DataDir), cause)}}
+	if c.lineageOf(local).IsUndecided && !c.isAhead() {
+		warning[0].Text = fmt.Sprintf("No key of %s could be compared with the cluster's. Clients may have changed or deleted them all. %s",
+			local.Name, cause)
+		warning = append(warning, c.startUnconfirmed()...)
+	}
+	return summary, slices.Concat(steps, warning, []Step{c.keepCluster(), c.keepOwnFiles()})
+}
+
+// askForComparison advises on a member whose comparison with the cluster did not run.
+func (c cluster) askForComparison(m Member) (string, []Step) {
+	err := c.lineageOf(m).Err
+	summary := fmt.Sprintf("The keys of %s could not be compared with the cluster's: %s.", m.Name, reason(err))
+	wait := "Do not start or replace " + m.Name + " yet. "
+	if errors.Is(err, errNoLogin) {
+		return summary, []Step{{Text: wait + addLogin}}
+	}
+	steps := []Step{{Text: wait + "Check the credentials, the network, and the load on the members' hosts."}, c.again()}
+	if m.Local && c.Host.isAtRest() { // a large database may never be read in time
+		steps = slices.Concat(steps, c.startUnconfirmed(), []Step{c.keepCluster()})
+	}
+	return summary, steps
+}
+
+// startUnconfirmed returns the alternative with which the user vouches for the history of the member on this host, if it can start.
+func (c cluster) startUnconfirmed() []Step {
+	local := c.members.local()
+	if state, _ := c.stateOfData(local); state != Stopped || local.unlisted {
+		return nil
+	}
+	step := c.control("start-unconfirmed", fmt.Sprintf("If you know that no member has been restored or has lost its data since %s "+
+		"stopped, start it.", local.Name), c.Host.Commands.Start)
+	step.Alternative = true
+	return []Step{step}
+}
+
+// keepCluster returns the alternative that gives up the files on this host.
+func (c cluster) keepCluster() Step {
+	local := c.members.local()
+	return Step{
+		Text:        fmt.Sprintf("To keep the data of the other members, and set that of %s aside:", local.Name),
+		Script:      c.diagnoseHere(members{local}),
+		Alternative: true,
+	}
 }
 
 // keepOwnFiles returns the alternative that replaces a working cluster with the files on this host.
@@ -178,7 +215,7 @@ const copiesLeader = "A member that was replaced recently has only copied its le
 
 // isHalfRestored reports whether a restored cluster waits for members that have not been restored.
 func (c cluster) isHalfRestored() bool {
-	if c.members.local().is(Stopped, Hung) && !c.isSplit {
+	if c.members.local().is(Stopped, Hung) && !c.isSplit && !c.isBehindRestore() {
 		return false
 	}
 	return len(c.members.where(c.awaitsPlan)) > 0 || len(c.restoredElsewhere()) > 0 && !c.members.local().is(NoQuorum)

@@ -1,176 +1,297 @@
 package diagnose
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 )
 
-// This file decides whether the cluster continues a member's history, which rule 2 requires. Members that restart without their data get
-// the same IDs again, form a majority, and can reach any revision. Only the keys can tell.
+// This file decides whether the cluster continues a member's history, which rule 2 requires. IDs cannot tell, because members get the same
+// ones again if they restart without their data, or are restored with the old token.
+//
+// Only what must be equal is compared: a key of the cluster that was last changed at or before the member's revision must be the same in
+// the member's data.
 
 // lineageGrace is the time that the comparison gets after Timeout, which silent members may have used up.
 const lineageGrace = time.Second
 
-// Lineage is the result of looking for a member's keys in the cluster. It is the zero value if nothing is missing, or the member has no
-// readable keys.
+// The reasons why a comparison cannot begin.
+var (
+	errNoLogin     = errors.New("authentication is enabled")
+	errNoReference = errors.New("no other member responds at its client URL")
+	errUnverified  = errors.New("its files were not read completely")
+)
+
+// Lineage is the result of comparing a member's data with the cluster's. It is the zero value if there is nothing to compare, because the
+// member has no keys, or no cluster has reached its revision.
 type Lineage struct {
-	// Lack describes what the cluster lacks. MayBeDeleted is set if clients may have deleted all of that since.
-	Lack         string
-	MayBeDeleted bool
-	// Err is why the keys could not be compared.
+	// Difference is the evidence that the histories differ.
+	Difference string
+	// IsShared is set if keys of the member's database were compared, and all are equal.
+	IsShared bool
+	// IsUndecided is set if the cluster has no key left that the member must have too.
+	IsUndecided bool
+	// Err is why the comparison did not run.
 	Err error
 }
 
-// compareLineages returns the values of Facts.Lineages and Holdings.Lineage.
-func (c cluster) compareLineages(ctx context.Context, o Options) (running map[identity.MemberID]Lineage, stopped Lineage) {
-	deadline, _ := ctx.Deadline()
-	hasQuorum := c.members.hasQuorum()
-	references := c.members.in(Serving).voters().where(Member.responds)
-	if !hasQuorum {
-		references = c.members.in(NoQuorum).voters().where(Member.responds).remote()
+// references returns the members that a member can be compared with, those that are known to have got farthest first.
+func (c cluster) references() members {
+	list := c.members.in(Serving)
+	if !c.members.hasQuorum() {
+		list = c.members.in(NoQuorum).remote()
 	}
-	if len(references) == 0 || errors.Is(ctx.Err(), context.Canceled) || references[0].needsLogin && c.User == "" {
-		return nil, Lineage{}
+	list = list.voters().where(Member.responds)
+	slices.SortStableFunc(list, func(a, b Member) int { return cmp.Compare(b.Revision, a.Revision) })
+	return list
+}
+
+// compareLineages sets Lineages, and the stopped member's Lineage and SharedWith.
+func (f *Facts) compareLineages(ctx context.Context, o Options) {
+	c := f.cluster()
+	if deadline, _ := ctx.Deadline(); !errors.Is(ctx.Err(), context.Canceled) {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithDeadline(context.WithoutCancel(ctx), deadline.Add(lineageGrace))
+		defer cancel()
 	}
-	ctx, cancel := context.WithDeadline(context.WithoutCancel(ctx), deadline.Add(lineageGrace))
-	defer cancel()
-	compare := func(s sample, err error) (l Lineage) {
-		if err == nil {
-			err = o.read(ctx, references[0], func(kv clientv3.KV) (err error) {
-				l, err = findIn(ctx, kv, s, hasQuorum)
-				return err
-			})
-		}
-		l.Err = err
-		if !hasQuorum && (l.MayBeDeleted || err != nil) { // the member that was asked does not speak for the cluster
-			return Lineage{}
-		}
-		return l
-	}
-	running = map[identity.MemberID]Lineage{}
+	f.Lineages = map[identity.MemberID]Lineage{}
 	var mu sync.Mutex
 	var wg sync.WaitGroup
+	defer wg.Wait()
 	for _, m := range c.members.in(Corrupt, NoQuorum, Hung) {
-		if !hasQuorum || !m.responds() && !(m.Local && m.answersPeers) {
+		if revealsRevision := m.responds() || m.Local && m.answersPeers; !revealsRevision || !c.members.hasQuorum() {
 			continue
 		}
 		wg.Go(func() {
-			l := compare(o.sampleOf(ctx, m))
+			l := c.compareWith(ctx, o, c.references(), o.sampleOf(ctx, m))
 			mu.Lock()
 			defer mu.Unlock()
-			running[m.ID] = l
+			f.Lineages[m.ID] = l
 		})
 	}
-	if c.Host != nil && c.Host.isAtRest() && len(c.Host.Data.sample.keys) > 0 {
-		stopped = compare(c.Host.Data.sample, nil)
+	if c.Host == nil || !c.Host.isAtRest() || !c.Host.Data.Holds.Writes && !c.members.local().is(Stopped) {
+		return
 	}
-	wg.Wait()
-	return running, stopped
+	s, holds := c.Host.Data.keys(), &f.Host.Data.Holds
+	holds.Lineage = c.compareWith(ctx, o, c.references(), s)
+	shrunk := c.members.where(func(m Member) bool { return m.runsAlone() && m.responds() && m.response.Cluster == c.Host.Data.Cluster })
+	switch {
+	case c.members.hasQuorum() && holds.Lineage.IsShared:
+		holds.SharedWith = c.references()[0].ID
+	case !c.members.hasQuorum() && len(shrunk) > 0 && c.compareWith(ctx, o, shrunk, s).IsShared:
+		holds.SharedWith = shrunk[0].response.Status.Member
+	}
 }
 
-// sampleOf samples a running member. One that does not serve clients reveals at most its revision.
-func (o Options) sampleOf(ctx context.Context, m Member) (s sample, err error) {
-	if !m.responds() {
-		return sample{revision: o.Credentials.PeerRevision(ctx, m.PeerURLs[0])}, nil
+// compareWith compares a sample with the first of the references.
+func (c cluster) compareWith(ctx context.Context, o Options, references members, s sample) (l Lineage) {
+	hasQuorum := c.members.hasQuorum()
+	mayWork := hasQuorum || len(c.members.remote().voters().in(NoQuorum, Unreachable)) >= c.members.majority()
+	needsLogin := c.members.in(Serving, NoQuorum).has(func(m Member) bool { return m.needsLogin })
+	switch {
+	case !mayWork && (len(references) == 0 || needsLogin): // there is nothing to read until a start has brought quorum back
+		return Lineage{}
+	case needsLogin && c.User == "":
+		return Lineage{Err: errNoLogin}
+	case len(references) == 0:
+		return Lineage{Err: errNoReference}
+	case s.err != nil:
+		return Lineage{Err: s.err}
 	}
-	err = o.read(ctx, m, func(kv clientv3.KV) (err error) {
-		s, err = sampleMember(ctx, kv)
+	if references[0].response.Cluster != s.cluster { // the Raft logs are unrelated
+		s.index = 0
+	}
+	err := o.read(ctx, references[0], func(client *clientv3.Client) error {
+		reached, err := readPosition(ctx, client, hasQuorum)
+		if err != nil {
+			return err
+		}
+		if l = judgePositions(s.position, reached, hasQuorum); l.Difference == "" && reached.revision >= s.revision {
+			l, err = compareKeys(ctx, client, s)
+		}
 		return err
 	})
-	s.isCurrent = m.response.Quorum
-	return s, err
-}
-
-// read calls use with a client that accepts responses only from the member.
-func (o Options) read(ctx context.Context, m Member, use func(clientv3.KV) error) error {
-	access := o.Credentials.Access(m.ClientURL, m.response.Cluster)
-	access.Member = m.response.Status.Member
-	access.Login = o.connection(m.ClientURL).Login
-	client, err := harness.DialContext(ctx, m.ClientURL, access)
-	if err != nil {
-		return err
+	if isDenied := errors.Is(err, rpctypes.ErrUserEmpty) || errors.Is(err, rpctypes.ErrPermissionDenied); isDenied && !mayWork {
+		return Lineage{}
+	} else if err != nil {
+		return Lineage{Err: err}
 	}
-	defer client.Close() //nolint:errcheck // the client only reads
-	return use(client)
+	return l
 }
 
-// findIn looks for a sample in a different member. Without quorum, that member may lag behind the sample, which then shows nothing.
-func findIn(ctx context.Context, kv clientv3.KV, s sample, hasQuorum bool) (Lineage, error) {
+// position is how far a member has got. Either figure is 0 if it is unknown.
+type position struct {
+	revision int64
+	index    uint64 // of a Raft entry
+}
+
+// readPosition returns a running member's revision, and an index that includes the entry of that revision.
+func readPosition(ctx context.Context, client *clientv3.Client, hasQuorum bool) (position, error) {
 	options := []clientv3.OpOption{clientv3.WithCountOnly()}
 	if !hasQuorum {
 		options = append(options, clientv3.WithSerializable())
 	}
-	current, err := kv.Get(ctx, "\x00", options...)
-	switch {
-	case err != nil:
-		return Lineage{}, err
-	case s.revision > current.Header.Revision && hasQuorum:
-		lack := fmt.Sprintf("it has reached revision %d, but the members with quorum only %d", s.revision, current.Header.Revision)
-		return Lineage{Lack: lack}, nil
-	case s.revision > current.Header.Revision:
-		return Lineage{}, nil
+	current, err := client.Get(ctx, "\x00", options...)
+	if err != nil {
+		return position{}, err
 	}
-	now, err := readKeys(ctx, kv, s.keys, 0)
-	if err != nil || s.revision == 0 {
-		return judgeLineage(s.keys, now, nil), err
-	}
-	then, err := readKeys(ctx, kv, s.keys, s.revision)
-	switch isCompacted := errors.Is(err, rpctypes.ErrCompacted); {
-	case isCompacted && s.isCurrent: // it would have applied a client's deletion too
-		return judgeLineage(s.keys, now, now), nil
-	case isCompacted:
-		return judgeLineage(s.keys, now, nil), nil
-	}
-	return judgeLineage(s.keys, now, then), err
+	// The applied index would not do, because etcd raises it only after the entry's revision has become visible.
+	status, err := pb.NewMaintenanceClient(client.ActiveConnection()).Status(ctx, &pb.StatusRequest{})
+	return position{revision: current.Header.Revision, index: status.GetRaftIndex()}, err
 }
 
-// judgeLineage compares a member's keys with the cluster's records of them, now and at the member's revision. then is nil if the cluster
-// has compacted that revision, or if it is unknown.
-//
-// A member is merely corrupt if it lacks keys, has them at other revisions, or has a few wrong values. Its replacement loses nothing.
-func judgeLineage(keys, now, then []record) Lineage {
-	var shared, changed, missing int
-	for i, own := range keys {
-		exists, existed := now[i].key != "", then != nil && then[i].key != ""
-		isUpdated := then == nil && (own.created == 0 || now[i].created == own.created && now[i].modified > own.modified)
-		switch {
-		case own.key == "": // the member has listed the key, but cannot read it
-		case exists && (now[i].digest == own.digest || isUpdated), existed && then[i].digest == own.digest:
-			shared++
-		case exists || existed:
-			changed++
-		default:
-			missing++
-		}
-	}
-	lack := fmt.Sprintf("the other members lack %d of %d keys that were compared", missing, len(keys))
+// judgePositions reports a difference if the cluster cannot have got from the member's position to its own. A Raft entry makes at most one
+// revision, whereas a restore keeps or bumps the revision, and starts a new log. Without quorum, the cluster may lag behind the member.
+func judgePositions(own, reached position, hasQuorum bool) Lineage {
+	revisions := reached.revision - own.revision
+	entries := int64(max(reached.index, own.index) - own.index)
 	switch {
-	case missing > 0 && then != nil:
-		return Lineage{Lack: lack}
-	case changed > max(shared, 1):
-		return Lineage{Lack: fmt.Sprintf("the other members have different values for %d of %d keys that were compared", changed, len(keys)),
-			MayBeDeleted: then == nil}
-	case missing > 2*shared:
-		return Lineage{Lack: lack + ", which clients may have deleted since", MayBeDeleted: true}
+	case revisions < 0 && hasQuorum:
+		return Lineage{Difference: fmt.Sprintf("it has reached revision %d, but the members with quorum only %d", own.revision, reached.revision)}
+	case own.index > 0 && revisions > entries:
+		return Lineage{Difference: fmt.Sprintf("the other members are further ahead in revisions (%d) than in Raft entries (%d), as after a "+
+			"restore", revisions, entries)}
 	}
 	return Lineage{}
 }
 
-// lineageOf returns what is known about a member's keys.
-func (c cluster) lineageOf(m Member) Lineage {
-	if m.Local && c.Host.isAtRest() {
-		return c.Host.Data.Holds.Lineage
+// compareKeys compares the member's sample, and one of the cluster's, with a member that has reached the sample's revision.
+func compareKeys(ctx context.Context, kv clientv3.KV, s sample) (Lineage, error) {
+	if len(s.keys) == 0 {
+		return Lineage{}, nil
 	}
-	return c.Lineages[m.ID]
+	if s.find == nil {
+		now, err := readKeys(ctx, kv, s.keys, 0)
+		return judgeWAL(s.keys, now), err
+	}
+	l, err := compareKeysAt(ctx, kv, s, s.revision)
+	if errors.Is(err, rpctypes.ErrCompacted) {
+		return compareKeysAt(ctx, kv, s, 0)
+	}
+	return l, err
+}
+
+// compareKeysAt reads the cluster at the sample's revision, or at the current one if revision is 0.
+func compareKeysAt(ctx context.Context, kv clientv3.KV, s sample, revision int64) (Lineage, error) {
+	listed, _, err := listKeys(ctx, kv, revision, s.revision)
+	if err != nil {
+		return Lineage{}, err
+	}
+	listed = slices.DeleteFunc(listed, func(r record) bool {
+		return slices.ContainsFunc(s.keys, func(own record) bool { return own.key == r.key })
+	})
+	own, err := s.find(ctx, listed)
+	if err != nil {
+		return Lineage{}, err
+	}
+	wanted := slices.Concat(s.keys, listed)
+	var then []record
+	if revision > 0 {
+		if then, err = readKeys(ctx, kv, wanted, revision); err != nil {
+			return Lineage{}, err
+		}
+	}
+	now, err := readKeys(ctx, kv, wanted, 0)
+	if err != nil {
+		return Lineage{}, err
+	}
+	s.keys = slices.Concat(s.keys, own)
+	return judgeKeys(s, now, then), nil
+}
+
+// judgeKeys compares a member's records with the cluster's, now and at the member's revision. then is nil if the cluster has compacted that
+// revision. A key that has been changed or deleted since then proves nothing, unless the member has applied the deletions too.
+func judgeKeys(s sample, now, then []record) Lineage {
+	var compared, missing, different int
+	sharesValue := false
+	for i, own := range s.keys {
+		expected := now[i]
+		mustBeEqual := expected.exists() && expected.modified <= s.revision || !expected.exists() && s.isCurrent
+		if then != nil {
+			expected = then[i]
+			mustBeEqual = true
+		}
+		sharesValue = sharesValue || own.exists() && (own.digest == expected.digest || own.digest == now[i].digest)
+		if !mustBeEqual || !own.exists() && !expected.exists() {
+			continue
+		}
+		compared++
+		if !expected.exists() && !now[i].exists() {
+			missing++
+		} else if own != expected {
+			different++
+		}
+	}
+	switch {
+	case missing > 0:
+		return Lineage{Difference: fmt.Sprintf("the other members lack %d of %s compared", missing, count(compared, "key"))}
+	case s.isOutvoted && sharesValue: // it is known to be corrupt, which explains a wrong value or revision
+		return Lineage{}
+	case different > 0:
+		return Lineage{Difference: fmt.Sprintf("it differs from the other members in %d of %s compared", different, count(compared, "key"))}
+	}
+	return Lineage{IsShared: compared > 0, IsUndecided: compared == 0}
+}
+
+// judgeWAL compares the last writes in a WAL with the cluster's keys. A WAL has no revisions, so it cannot prove a difference. Keys that
+// are gone leave the question open, unless the cluster still has one of the writes.
+func judgeWAL(written, now []record) Lineage {
+	for i, own := range written {
+		if own.digest == now[i].digest {
+			return Lineage{}
+		}
+	}
+	return Lineage{IsUndecided: slices.Contains(now, record{})}
+}
+
+// isAhead reports whether the files on this host have got farther than the cluster with quorum. It needs no login.
+func (c cluster) isAhead() bool {
+	holds := c.Host.Data.Holds
+	if !c.view.quorum || c.view.revision == 0 || !holds.Writes {
+		return false
+	}
+	hasLaterEntries := holds.Index > c.view.applied && c.view.applied > 0
+	isFarther := holds.Revision > c.view.revision || c.view.revision == 1
+	return isFarther || hasLaterEntries && !c.hasSeparateFiles()
+}
+
+// isBehindRestore reports whether a member that waits for its first quorum is further ahead than the files on this host. It has applied no
+// entries, so its revisions come from a restore that the files have missed.
+func (c cluster) isBehindRestore() bool {
+	revision := c.Host.Data.Holds.Revision
+	return revision > 0 && c.restoredElsewhere().has(func(m Member) bool { return m.Revision > revision })
+}
+
+// lineageOf returns what is known about a member's history. A doubt counts only if the member has writes, and could be started or replaced.
+func (c cluster) lineageOf(m Member) Lineage {
+	l := c.Lineages[m.ID]
+	doubtCounts := m.is(Stopped, Ahead) || c.members.hasQuorum() && !m.is(NoQuorum, Hung)
+	if m.Local && c.Host.isAtRest() {
+		l = c.Host.Data.Holds.Lineage
+		doubtCounts = doubtCounts && c.Host.Data.Holds.Writes
+	}
+	if !doubtCounts {
+		return Lineage{Difference: l.Difference}
+	}
+	return l
+}
+
+// objection returns why the cluster may not continue the member's history, or "".
+func (l Lineage) objection() string {
+	if l.IsUndecided {
+		return "no key could be compared, because the other members have none left that it must have too"
+	}
+	return l.Difference
 }
 
 // markOwnHistories gives the state Ahead to the members that may have data that the cluster lacks, unless the user has chosen against it.
@@ -178,7 +299,7 @@ func (c cluster) lineageOf(m Member) Lineage {
 func (c *cluster) markOwnHistories() {
 	for i := range c.members {
 		m := &c.members[i]
-		lack := c.lineageOf(*m).Lack
+		objection := c.lineageOf(*m).objection()
 		isStopped := m.Local && c.Host.isAtRest()
 		switch isDeclared := c.isDeclaredLost(*m); {
 		case m.is(Separate):
@@ -186,15 +307,15 @@ func (c *cluster) markOwnHistories() {
 			if hasOwnCluster && c.members.hasQuorum() && !isDeclared {
 				m.State = Ahead
 			}
-		case isDeclared && m.responds() && (m.is(Ahead) || lack != ""):
+		case isDeclared && m.responds() && (m.is(Ahead) || objection != ""):
 			m.State = Corrupt
-		case lack == "" || m.is(Ahead):
+		case objection == "" || m.is(Ahead):
 		case isStopped && c.hasSeparateFiles() && (len(c.Host.Data.List) == 1 || c.Host.Data.IsPristine || !c.members.hasQuorum()):
 		case isDeclared:
 			m.State = Lost
 		default:
 			m.State = Ahead
-			m.Detail = lack
+			m.Detail = objection
 		}
 	}
 }
@@ -202,6 +323,6 @@ func (c *cluster) markOwnHistories() {
 // unconfirmed returns the members that the advice would start or replace, although their keys could not be compared.
 func (c cluster) unconfirmed() members {
 	return c.members.where(func(m Member) bool {
-		return c.lineageOf(m).Err != nil && !m.is(NoQuorum, Hung) && !c.isDeclaredLost(m)
+		return c.lineageOf(m).Err != nil && !m.is(Ahead) && !c.isDeclaredLost(m)
 	})
 }

@@ -230,18 +230,6 @@ func (c cluster) hasSeparateFiles() bool {
 	return isAlone && !hasOnlyGrown
 }
 
-// isAhead reports whether the files on this host have got farther than the cluster with quorum, or have its IDs but a different history.
-func (c cluster) isAhead() bool {
-	holds := c.Host.Data.Holds
-	if !c.view.quorum || c.view.revision == 0 || !holds.Writes {
-		return false
-	}
-	hasLaterEntries := holds.Index > c.view.applied && c.view.applied > 0
-	hasOtherEntries := !c.hasSeparateFiles() && (hasLaterEntries || holds.Forked)
-	isFarther := holds.Revision > c.view.revision || c.view.revision == 1
-	return isFarther || hasOtherEntries
-}
-
 // hasOwnFiles reports whether this host has files to recover the cluster from, whether or not its member can start on them.
 func (c cluster) hasOwnFiles() bool {
 	local := c.members.local()

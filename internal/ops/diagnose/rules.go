@@ -81,9 +81,10 @@ func (c cluster) requireLogin(e effect) []Step {
 	if c.User != "" || !e.contacts.has(func(m Member) bool { return m.needsLogin }) {
 		return nil
 	}
-	return []Step{{Text: "The next step needs a login, because authentication is enabled. Export ETCD_DRILL_PASSWORD, and run this " +
-		"command again with --user and a user that has the root role."}}
+	return []Step{{Text: "The next step needs a login, because authentication is enabled. " + addLogin}}
 }
+
+const addLogin = "Export ETCD_DRILL_PASSWORD, and run this command again with --user and a user that has the root role."
 
 // requireQuorum is rule 1. It counts only the voters that have proved to be serving.
 func (c cluster) requireQuorum(e effect) []Step {

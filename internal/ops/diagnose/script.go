@@ -32,7 +32,8 @@ func (c cluster) control(action, text string, parts ...[]string) Step {
 // start is like control, but ends by starting the member on this host. A running member's files can be compared with the cluster only once
 // it has stopped, and a leader with a different history could overwrite them.
 func (c cluster) start(action, text string, before ...[]string) Step {
-	if c.Host.Data.Locked && c.members.hasQuorum() && !c.members.local().is(Serving) {
+	canCompare := c.members.hasQuorum() || len(c.references()) > 0
+	if c.Host.Data.Locked && canCompare && !c.members.local().is(Serving) {
 		before = append(before, []string{
 			"case $(" + c.diagnoseHere(nil) + " -w json) in",
 			`  *'"state": "ahead"'*|*'"condition": "unknown"'*) echo The cluster may lack some of its keys. Run diagnose again.; exit 1 ;;`,
