@@ -140,6 +140,10 @@ func (g *generated) injectFaults(ctx context.Context) {
 	for _, i := range g.victims(lag) {
 		g.hosts[i].systemctl("stop")
 	}
+	if g.Missed.Token != "" {
+		g.missRestore(ctx)
+	}
+	g.endLease(ctx)
 	g.writeKeys(ctx, 20)
 	g.saveIf(ctx, atTheEnd)
 	if g.Outvoting.Fate != "" {

@@ -59,6 +59,7 @@ func (o *outage) follow(ctx context.Context, host string, random *rand.Rand) (st
 	repeats := map[string]int{}
 	for op.round = 1; op.round <= maxRounds; op.round++ {
 		op.pasteOldScript(ctx)
+		Expect(o.stale != "" && o.hostNamed(o.stale).isRunning()).To(BeFalse(), "rule 2: the stale member %s has been started", o.stale)
 		op.visited[next.host] = op.round
 		By(fmt.Sprintf("%s$ %s", next.host, next.command))
 		d := o.diagnose(ctx, next.host, next.command)
@@ -290,11 +291,18 @@ func (op *onCall) chooseHistory(ctx context.Context, now move, d diagnose.Diagno
 		best.Revision <= many && strings.Contains(other, "restore the cluster from it") {
 		step = choices[len(choices)-1]
 	}
+	if op.stale != "" {
+		step = choices[0]
+	}
 	if op.keeps != "" {
 		if step = alternative(d, "To keep the data of "+op.keeps+" instead"); step.Text == "" && now.host != op.keeps {
 			return move{op.keeps, plainDiagnose}
 		}
 	}
+	if op.stale != "" && op.keeps == "" {
+		op.givenUp = op.stale
+	}
+	op.stale = ""
 	switch {
 	case step.Script == "":
 		return move{command: d.Summary}

@@ -92,6 +92,7 @@ func (g *generated) outvote(ctx context.Context) {
 		survivor.systemctl("start")
 	default:
 		g.inject(ctx, v.Fate, survivor)
+		g.stale = survivor.name
 	}
 }
 

@@ -24,8 +24,11 @@ var _ = Describe("diagnose in a generated outage", Label("nightly", "soak"), fun
 		It(fmt.Sprintf("breaks no rule and loses no recoverable write (seed %d)", seed), func(ctx SpecContext) {
 			random := rand.New(rand.NewPCG(seed, 0))
 			draw := drawOutage
-			if seed%4 == 0 {
+			switch seed % 4 {
+			case 0:
 				draw = drawOutvoting
+			case 2:
+				draw = drawAbsence
 			}
 			plan := draw(random)
 			By(fmt.Sprintf("%+v", plan))
@@ -42,6 +45,7 @@ var _ = Describe("diagnose in a generated outage", Label("nightly", "soak"), fun
 			}
 			Expect(append(g.lostWrites(ctx), g.revision+1)).To(HaveEach(BeNumerically(">", recoverable)))
 			g.expectSeparateWritesNamed()
+			g.expectOnlyStarted()
 			g.expectMembers(ctx, existing)
 		})
 	}
@@ -55,7 +59,10 @@ type outagePlan struct {
 	History    string
 	Backup     string
 	Faults     []plannedFault
-	Outvoting  outvoting // the zero value unless it replaces Faults
+	Churn      churn
+	// Outvoting and Missed are zero values unless one of them replaces Faults.
+	Outvoting outvoting
+	Missed    missedRestore
 }
 
 // The ways in which a cluster is formed.
@@ -104,6 +111,7 @@ func drawOutage(random *rand.Rand) outagePlan {
 		isPossible := (p.Formation != withDefaults || p.Voters <= 3 && !p.HasLearner && p.History != restored) &&
 			(p.History != restored || !p.HasLearner)
 		if isAffordable && isPossible && p.isFair() {
+			p.Churn = drawChurn(random)
 			return p
 		}
 	}
@@ -125,6 +133,7 @@ type generated struct {
 	// revision is the last acknowledged revision, and backupRevision is the backup's.
 	revision       int64
 	backupRevision int64
+	lease          clientv3.LeaseID
 	files          map[*unitNode]*remains
 }
 
@@ -152,6 +161,7 @@ func (p outagePlan) start(ctx context.Context, random *rand.Rand) *generated {
 	g.writeKeys(ctx, 20)
 	g.saveIf(ctx, beforeHistory)
 	g.age(ctx)
+	g.putLeased(ctx)
 	g.writeKeys(ctx, 20)
 	g.saveIf(ctx, afterHistory)
 	return g

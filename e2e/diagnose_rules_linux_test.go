@@ -34,7 +34,7 @@ func (o *outage) watchRules(ctx context.Context, host, script string) (check fun
 	pattern := filepath.Join(h.dataDir, "member.old-*")
 	before := must(filepath.Glob(pattern))
 	worked, workedElsewhere := o.works(ctx, ""), o.works(ctx, host)
-	isChosen := slices.ContainsFunc(submatches(`--lost (\S+)`, []byte(script)), func(lost string) bool {
+	isChosen := host == o.givenUp || slices.ContainsFunc(submatches(`--lost (\S+)`, []byte(script)), func(lost string) bool {
 		return slices.Contains(strings.Split(lost, ","), host)
 	})
 	return func() {
