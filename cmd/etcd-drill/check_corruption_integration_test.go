@@ -3,6 +3,7 @@
 package main
 
 import (
+	"crypto/sha256"
 	"os"
 	"path/filepath"
 	"testing"
@@ -20,4 +21,16 @@ func TestCheckFailsADirectoryWithACorruptWAL(t *testing.T) {
 	g.Expect(files, err).NotTo(BeEmpty())
 	g.Expect(os.WriteFile(files[0], []byte("not a WAL at all"), 0o600)).To(Succeed())
 	g.Expect(requireExit(t, userCommand(t, args...), exitFailed)).To(ContainSubstring("the WAL cannot be read"))
+}
+
+func TestCheckFailsADatabaseWithACorruptMetaPage(t *testing.T) {
+	t.Parallel()
+	g := NewWithT(t)
+	data, err := os.ReadFile("../../recovery/testdata/kubernetes-1.36-etcd-3.6.16.db")
+	g.Expect(err).NotTo(HaveOccurred())
+	copy(data[48:], "corrupt!")
+	path := filepath.Join(t.TempDir(), "copy.db")
+	g.Expect(os.WriteFile(path, data[:len(data)-sha256.Size], 0o600)).To(Succeed())
+	cmd := userCommand(t, "check", path, "--runtime", "process", "--members", "1")
+	g.Expect(requireExit(t, cmd, exitFailed)).To(ContainSubstring("meta page 0 is invalid"))
 }

@@ -72,8 +72,9 @@ func CheckExtent(file io.ReaderAt, source *recovery.Source) error {
 	case size%meta.pageSize != 0:
 		return fail(recovery.ErrMisaligned, "%d bytes is not a multiple of the page size (%d bytes)", size, meta.pageSize)
 	case invalid >= 0:
-		source.Warnings = append(source.Warnings, fmt.Sprintf(
-			"meta page %d is invalid; using the other meta page, which may be one transaction older", invalid))
+		text := fmt.Sprintf("meta page %d is invalid; using the other meta page, which may be one transaction older", invalid)
+		source.Warnings = append(source.Warnings, text)
+		source.Corruption = append(source.Corruption, text)
 	}
 	return nil
 }
