@@ -139,15 +139,15 @@ func TestInspectRecommendsTheNewestBackup(t *testing.T) {
 			"2 revisions behind\nRestore every member from b. "},
 		"two clusters": {
 			[]backup{{name: "a", values: "abcdefgh", member: "m1"}, {name: "b", values: "auvwx", member: "other"}}, exitNoVerdict, "a",
-			"different members\nNo backup is recommended...a or b",
+			"different members\nNo backup was chosen...a or b",
 		},
 		"two clusters without members": {
 			[]backup{{name: "a", values: "abcde"}, {name: "b", values: "axc"}}, exitNoVerdict, "a",
-			"diverges at revision 3\nNo backup is recommended...a or b",
+			"diverges at revision 3\nNo backup was chosen...a or b",
 		},
 		"restored in place between the backups": {
 			[]backup{{name: "2026-12-18.db", values: "abcdefgh", member: "m1"}, {name: "2026-12-19.db", values: "abcdexy", member: "m1"}},
-			exitPassed, "2026-12-19.db", "\nWarning: ...2026-12-18.db...9...\nRestore every member from 2026-12-19.db. ",
+			exitPassed, "2026-12-19.db", "\nWarning: ...abandoned...2026-12-18.db...\nRestore every member from 2026-12-19.db. ",
 		},
 		"a new user, which advances only the Raft index": {
 			[]backup{{name: "a", values: "abc", member: "m1", index: 20}, {name: "b", values: "abc", member: "m1", index: 22}}, exitPassed, "b",
@@ -155,7 +155,7 @@ func TestInspectRecommendsTheNewestBackup(t *testing.T) {
 		},
 		"after a compaction": {
 			[]backup{{name: "a", values: "abc"}, {name: "b", values: "   de", compacted: 5}}, exitPassed, "b",
-			"no history in common\nWarning: b has 33% fewer keys...\nRestore every member from b. ",
+			"no history in common\nRestore every member from b. ",
 		},
 		"a newer copy without a checksum": {
 			[]backup{{name: "copy", values: "abcde", unhashed: true}, {name: "saved", values: "abc"}}, exitPassed, "copy",
@@ -164,6 +164,14 @@ func TestInspectRecommendsTheNewestBackup(t *testing.T) {
 		"the newest has no keys": {
 			[]backup{{name: "2026-12-18.db", values: "abc"}, {name: "2026-12-19.db"}}, exitNoVerdict, "2026-12-19.db",
 			"Restore every member from 2026-12-18.db. ",
+		},
+		"an emptied cluster": {
+			[]backup{{name: "2026-12-18.db", values: "abc", member: "m1"}, {name: "2026-12-19.db", values: "x", member: "m1"}},
+			exitNoVerdict, "2026-12-19.db", "Restore every member from 2026-12-18.db. ",
+		},
+		"all keys have turned over": {
+			[]backup{{name: "2026-12-18.db", values: "abc", member: "m1"}, {name: "2026-12-19.db", values: "    xyz", compacted: 6, member: "m1"}},
+			exitPassed, "2026-12-19.db", "no history in common\nRestore every member from 2026-12-19.db. ",
 		},
 		"the newest is corrupt": {
 			[]backup{{name: "2026-12-18.db", values: "abc"}, {name: "2026-12-19.db", values: truncatedValues}}, exitFailed, "2026-12-19.db",

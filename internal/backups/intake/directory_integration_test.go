@@ -34,22 +34,22 @@ func TestNewestBackupInDirectory(t *testing.T) {
 	for name, c := range map[string]struct {
 		files []packedFile
 		want  string // the chosen file or, if it contains a space, a substring of the error
-		warns string // a substring of the only warning; empty for none
+		warns string // a substring of the warnings and concerns; empty for none
 	}{
 		// One job.
 		"k3s, reinstalled": {[]packedFile{
 			at("etcd-snapshot-a-1797476400", one, copied), at("etcd-snapshot-a-1797562800", two, copied),
 			at("etcd-snapshot-a-1797649200", h.unrelated, copied),
-		}, "etcd-snapshot-a-1797649200", "etcd-snapshot-a-1797562800 has different members"},
+		}, "etcd-snapshot-a-1797649200", "in etcd-snapshot-a-1797562800 to 2"},
 		"etcd restarted empty and has keys again": {[]packedFile{
 			at("etcd-2026-12-18.db", three, copied), at("etcd-2026-12-19.db", four, copied),
 			at("etcd-2026-12-20.db", h.restoredOldToken, copied),
-		}, "etcd-2026-12-20.db", "etcd-2026-12-19.db has a higher revision"},
+		}, "etcd-2026-12-20.db", "from 20 in etcd-2026-12-19.db"},
 		"etcd restarted empty": {[]packedFile{at("etcd-2026-12-19.db", four, copied), at("etcd-2026-12-20.db", h.wiped, copied)},
-			"etcd-2026-12-20.db", "etcd-2026-12-19.db has a higher revision"},
+			"etcd-2026-12-20.db", "the revision has gone back"},
 		"restored with a new token": {[]packedFile{
 			at("etcd-2026-12-19.db.gz", gzipped(t, two), copied), at("etcd-2026-12-20.db.gz", gzipped(t, h.restoredNewToken), copied),
-		}, "etcd-2026-12-20.db.gz", "etcd-2026-12-19.db.gz has different members"},
+		}, "etcd-2026-12-20.db.gz", "abandoned writes that are in etcd-2026-12-19.db.gz"},
 		"bitnami, with an old hard link": {[]packedFile{
 			at("db-2026-12-18_03-00", one, copied), at("db-2026-12-19_03-00", two, copied), at("db-2026-12-20_03-00", three, copied),
 			{name: "db", link: "hard:db-2026-12-18_03-00"},
@@ -142,9 +142,9 @@ func TestNewestBackupInDirectory(t *testing.T) {
 			ambiguous + "etcd-2026-12-20.db has a higher revision", ""},
 		"restored with the default token": {[]packedFile{
 			at("tue.db", two, 1), {"wed.db", h.restoredOldToken, "", monday().Add(30 * time.Hour)},
-		}, ambiguous + "tue.db has a higher revision", ""},
+		}, "wed.db", "abandoned writes that are in tue.db"},
 		"restored with the default token, a day ago": {[]packedFile{at("tue.db", two, 1), at("thu.db", h.restoredOldToken, 3)},
-			"thu.db", "tue.db has a higher revision"},
+			"thu.db", "abandoned writes that are in tue.db"},
 		"the newest file is corrupt": {[]packedFile{at("mon.db", one, 0), at("tue.db", nil, 1)},
 			"tue.db or mon.db" + ambiguous + "tue.db cannot be restored, and its cluster is unknown: backup is empty", ""},
 		"an error message, rotated": {[]packedFile{at("etcd.db.1", one, 5), at("etcd.db", []byte("Error: deadline exceeded\n"), 6)},
@@ -163,7 +163,15 @@ func TestNewestBackupInDirectory(t *testing.T) {
 		"a restored copy running alongside the original": {[]packedFile{at("main/fri.db", three, 4), at("test/fri.db", h.restoredAhead, 4)},
 			ambiguous + "main/fri.db has different members than test/fri.db", ""},
 		"a different cluster's old backup": {[]packedFile{at("old.db", h.unrelated, 0), at("etcd-2026-12-20.db", two, 6)}, "etcd-2026-12-20.db",
-			"old.db has different members"},
+			"does not continue the history of old.db"},
+		"a restored copy that is saved after the original": {[]packedFile{
+			at("main/2026-12-19_03-00.db", two, copied), at("test/2026-12-19_03-05.db", h.restoredNewToken, copied),
+			at("main/2026-12-20_03-00.db", three, copied), at("test/2026-12-20_03-05.db", h.restoredAhead, copied),
+		}, ambiguous + "main/2026-12-20_03-00.db has different members", ""},
+		"the backup command, minutes after a restore": {[]packedFile{
+			at("etcd-20261220T030000Z-cdf818194e3a8c32.db", two, copied),
+			at("etcd-20261220T030500Z-fa3b91c7d2e4a6b8.db", h.restoredNewToken, copied),
+		}, "etcd-20261220T030500Z-fa3b91c7d2e4a6b8.db", "abandoned"},
 
 		// Other files next to a backup.
 		"an empty log":     {[]packedFile{yesterday, at("etcd-backup.log", nil, 6)}, yesterday.name, ""},
@@ -193,6 +201,9 @@ func TestNewestBackupInDirectory(t *testing.T) {
 			isFile := !strings.Contains(c.want, " ")
 			if isFile && (err != nil || received.Inside != c.want) || !isFile && (err == nil || !strings.Contains(err.Error(), c.want)) {
 				t.Errorf("got %q, %v; want %s", received.Inside, err, c.want)
+			}
+			for _, concern := range received.Concerns(time.Now(), true) {
+				received.notes = append(received.notes, concern.Problem)
 			}
 			if warnings := strings.Join(received.notes, "\n"); !strings.Contains(warnings, c.warns) || (warnings != "") != (c.warns != "") {
 				t.Errorf("got warnings %q, want %q", warnings, c.warns)

@@ -1,225 +1,198 @@
 package intake
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"path/filepath"
 	"slices"
 	"strings"
 
-	"github.com/dustin/go-humanize/english"
-
-	"github.com/etcd-drill/etcd-drill/internal/etcdfile/blob"
-	"github.com/etcd-drill/etcd-drill/internal/etcdfile/memberfiles"
-	"github.com/etcd-drill/etcd-drill/internal/ledger"
-	"github.com/etcd-drill/etcd-drill/internal/report"
-	"github.com/etcd-drill/etcd-drill/internal/sys/problem"
-	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
-	"github.com/etcd-drill/etcd-drill/recovery"
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
 
-// The reasons for not restoring a backup that the user has not named.
-var (
-	// ErrInDoubt means that the newest backup in a directory or an archive may not be the one that loses least.
-	ErrInDoubt = errors.New("no backup was chosen")
-	// ErrWritesInWAL means that a data directory's WAL has writes that a restore of its database would lose.
-	ErrWritesInWAL = errors.New("a restore would lose writes that are only in the WAL")
+// doubtKind is a way in which a backup may have lost data.
+type doubtKind int
+
+const (
+	earlierState doubtKind = iota // it has nothing that its reference lacks
+	lostKeys                      // it has lost most of the keys
+	otherHistory                  // nothing shows that it continues an earlier backup
+	unverified                    // the backup command has not accepted it
 )
 
-// maxCandidates limits how many backups a refusal lists.
-const maxCandidates = 5
-
-// selection is the choice of a backup from a directory or an archive.
-type selection struct {
-	chosen  *Backup
-	backups []*Backup // the eligible ones, newest first
-	// location is the directory or the archive, as the user knows it.
-	location  string
-	inArchive bool
+// doubt is the reason why a backup is not restored unless the user specifies it.
+type doubt struct {
+	kind   doubtKind
+	reason string
+	// reference is the last earlier backup that is not in doubt. Only an unverified backup can lack one.
+	reference *Backup
+	// isReferenceBetter is set if the reference has the lost data, and the cluster has not been used for long since.
+	isReferenceBetter bool
+	// isNews is set if no earlier backup shows this loss. Only then does it affect the result of a check.
+	isNews bool
 }
 
-func (s selection) name(b *Backup) string { return filepath.Join(s.location, b.Name) }
-
-// CheckChoice decides whether a backup may be restored although the user has specified only its directory or archive. It returns an error
-// that wraps ErrInDoubt or ErrWritesInWAL if something else there may lose less. source is the result of Check.
-func (r Received) CheckChoice(ctx context.Context, w offline.Worker, source recovery.Source) error {
-	for _, s := range r.selections {
-		doubt, better, err := s.doubt(ctx, w, source)
-		if err != nil {
-			return err
+// seriesOf returns the usable backups, oldest first and ending with newest. It omits a member's backup that is behind the one that another
+// member has just saved.
+func seriesOf(eligible []*Backup, newest *Backup) (series []*Backup) {
+	for _, b := range slices.Backward(eligible) {
+		if b == newest || !isUsable(b) {
+			continue
 		}
-		if doubt != "" {
-			return s.withCandidates(fmt.Errorf("%w, because %s", ErrInDoubt, doubt), better, r.command)
-		}
-		for _, b := range slices.Concat([]*Backup{s.chosen}, s.backups) {
-			if layout, ok := memberfiles.Around(b.db); ok && b.kind.isDataDirectory() {
-				if err := s.checkWAL(b, layout, source); err != nil {
-					return err
-				}
-			}
+		if n := len(series); n == 0 || !b.isBehind(series[n-1]) || !series[n-1].isInSetOf(b) {
+			series = append(series, b)
 		}
 	}
-	return nil
+	if isUsable(newest) {
+		series = append(series, newest)
+	}
+	return series
 }
 
-// doubt explains why the chosen backup may be the wrong one, or returns "". better is the backup that the reason points to, if any.
-func (s selection) doubt(ctx context.Context, w offline.Worker, source recovery.Source) (doubt string, better *Backup, err error) {
-	chosen := s.chosen
-	name := DisplayName(chosen.Name)
-	if chosen.isUnverified() {
-		return "`etcd-drill backup` did not verify the newest one, " + name, nil, nil
-	}
-	if len(s.backups) > 1 && slices.ContainsFunc(source.Alarms, func(a ledger.Alarm) bool { return a.Type == "CORRUPT" }) {
-		return name + " has a CORRUPT alarm", s.previous(), nil
-	}
-	for _, j := range jobsOf(s.backups) {
-		if j.inNewestSet && !isUsable(j.last) {
-			return j.last.unusableMessage() + ", and may be newer than " + name, chosen, nil
-		}
-	}
-	for _, other := range s.backups {
-		if isUsable(other) && other.Source.RestorePoint > source.RestorePoint {
-			return fmt.Sprintf("%s has a higher revision than the newest one, %s", DisplayName(other.Name), name), other, nil
-		}
-	}
-	previous := s.previous()
-	if previous == nil {
-		return "", nil, nil
-	}
-	if before, after := previous.recorded.keys, chosen.recorded.keys; before != nil && after != nil && report.IsSharpDrop(*before, *after) {
-		return fmt.Sprintf("the number of keys dropped from %d to %d in the newest one, %s", *before, *after, name), previous, nil
-	}
-	continues, err := chosen.continues(ctx, w, previous)
-	if err != nil || continues {
-		return "", nil, err
-	}
-	return fmt.Sprintf("the newest one, %s, does not continue the history of %s", name, DisplayName(previous.Name)), previous, nil
-}
+// isInSetOf reports whether a different job took the backup along with a later one.
+func (b *Backup) isInSetOf(later *Backup) bool { return b.job != later.job && b.wasTakenWith(later) }
 
-// continues reports whether the backup is a later state of the cluster in an earlier backup, as far as that one has been read.
-func (b *Backup) continues(ctx context.Context, w offline.Worker, earlier *Backup) (bool, error) {
-	if earlier.db == "" || earlier.Source.RestorePoint <= 1 {
-		return true, nil
-	}
-	return offline.SameCluster(ctx, w, earlier.db, b.db, b.SharesMember(earlier))
-}
+// isRead reports whether the backup's records are available. An old compressed backup has not been extracted.
+func (b *Backup) isRead() bool { return isUsable(b) && b.db != "" && b.Source.RestorePoint > 0 }
 
 // isUnverified reports whether the backup command has kept the snapshot without verifying it.
 func (b *Backup) isUnverified() bool { return strings.HasSuffix(b.bareName(), "-unverified.db") }
 
-// checkWAL returns an error if the WAL of the data directory b may have writes that the chosen backup lacks.
-func (s selection) checkWAL(b *Backup, layout memberfiles.Layout, source recovery.Source) error {
-	lost := lostWrites(layout, source, b == s.chosen)
-	if lost == "" {
-		return nil
+func hasForked(r offline.Relation) bool { return r.Differs || r.Skipped }
+
+// continues reports whether nothing shows that the cluster was restored or replaced between two backups.
+func (b *Backup) continues(earlier *Backup, r offline.Relation) bool {
+	return b.SharesMember(earlier) && !hasForked(r)
+}
+
+// judge holds the state of judgeSeries.
+type judge struct {
+	compared *comparisons
+	keys     map[*Backup]int64
+	trusted  []*Backup // the backups with writes that are not in doubt, oldest first
+	doubted  []*Backup // the backups since the last trusted one
+}
+
+// judgeSeries sets the doubt of each backup in a series. It returns the backups with writes that a restore has abandoned, newest first.
+func judgeSeries(ctx context.Context, series []*Backup, compared *comparisons) (abandoned []*Backup, err error) {
+	read := slices.DeleteFunc(slices.Clone(series), func(b *Backup) bool { return !b.isRead() })
+	compared.series = read
+	j := judge{compared: compared}
+	if j.keys, err = countKeys(ctx, read); err != nil {
+		return nil, err
 	}
-	err := fmt.Errorf("%w of %s: %s", ErrWritesInWAL, shell.Path(filepath.Dir(filepath.Dir(s.name(b)))), lost)
-	var inputs []string
-	if !s.chosen.kind.isDataDirectory() {
-		inputs = append(inputs, shell.Path(s.name(s.chosen)))
+	for _, b := range series {
+		b.doubt = nil
+		if b.isRead() && len(j.trusted) > 0 {
+			if b.doubt, err = j.doubtAbout(b); err != nil {
+				return nil, err
+			}
+		}
+		j.add(b)
 	}
-	for _, other := range s.backups {
-		if other.kind.isDataDirectory() && other.SharesMember(s.chosen) {
-			inputs = append(inputs, shell.Path(filepath.Dir(filepath.Dir(s.name(other)))))
+	return compared.abandoned()
+}
+
+// add completes the doubt about a backup, and makes the backup the predecessor of the next one.
+func (j *judge) add(b *Backup) {
+	if b.doubt == nil && b.isUnverified() {
+		b.doubt = &doubt{kind: unverified, reason: "`etcd-drill backup` did not verify " + DisplayName(b.Name)}
+		if n := len(j.trusted); n > 0 {
+			b.doubt.reference = j.trusted[n-1]
+			b.doubt.isReferenceBetter = !b.recorded.hadNoVerdict && !j.wasUsedInDoubt(b)
 		}
 	}
-	database := shell.Path(s.name(s.chosen))
-	if s.inArchive {
-		inputs = []string{shell.Path(s.location)}
-		database = "the archive's file " + DisplayName(s.chosen.Name) + " after you have extracted it"
+	switch {
+	case !b.isRead():
+		if n := len(j.trusted); n > 0 && !j.trusted[n-1].wasTakenWith(b) { // anything may have happened since
+			j.trusted, j.doubted = nil, nil
+		}
+	case b.doubt != nil && len(j.trusted) > 0:
+		j.doubted = append(j.doubted, b)
+	case b.Source.RestorePoint > 1: // an unverified first backup is still evidence about the next one
+		j.trusted = append(j.trusted, b)
+		j.doubted = nil
 	}
-	return problem.Next(err, "%s", ReplayAdvice(strings.Join(inputs, " "), database))
 }
 
-// ReplayAdvice returns the remedy for ErrWritesInWAL. Its arguments are quoted for a shell.
-func ReplayAdvice(inputs, database string) string {
-	return "Run `etcd-drill replay " + inputs + " --save recovered.db`, and restore that file. " +
-		"To lose these writes instead, specify " + database
-}
-
-// lostWrites describes what a WAL has in addition to a backup, or returns "". isOwn is set if the backup is the database next to it.
-func lostWrites(layout memberfiles.Layout, source recovery.Source, isOwn bool) string {
-	if !layout.HasWAL() {
-		return ""
-	}
-	files, err := memberfiles.Read(layout, nil)
+// doubtAbout compares a backup with the earlier ones. It returns nil if the backup continues one that is not in doubt.
+func (j *judge) doubtAbout(b *Backup) (*doubt, error) {
+	reference := j.trusted[len(j.trusted)-1]
+	relation, err := j.compared.relate(reference, b)
 	if err != nil {
-		return "the WAL cannot be read (" + shell.Escape(err.Error()) + ")"
+		return nil, err
 	}
-	defer files.Close()
-	writes := files.WritesAfterBackup(source)
-	if isOwn { // even after a gap
-		writes = files.WritesAfter(source.RaftIndex)
-	}
-	switch {
-	case writes > 0:
-		return english.Plural(writes, "write request", "")
-	case isOwn && len(files.WAL.Damage) > 0:
-		return "their number is unknown, because " + files.WALProblem()
-	}
-	return ""
-}
-
-// withCandidates adds the backups that the user can specify to an error, and the command for the one that probably loses least. If better
-// is nil, that is the newest usable one that the backup command cannot have rejected.
-func (s selection) withCandidates(err error, better *Backup, command string) error {
-	isAccepted := func(b *Backup) bool {
-		if isUsable(b) && blob.HasBadHash(b.db) { // so far, only the chosen one has been read whole
-			b.Problem = recovery.ErrBadHash.Error()
+	name, referenceName := DisplayName(b.Name), DisplayName(reference.Name)
+	d := &doubt{reference: reference}
+	switch before, after := j.keys[reference], j.keys[b]; {
+	case relation.Contained && b.Source.RestorePoint < reference.Source.RestorePoint:
+		d.kind = earlierState
+		d.reason = fmt.Sprintf("%s is only an earlier state of %s", name, referenceName)
+		d.isReferenceBetter = true
+	case hasLostMost(before, after):
+		d.kind = lostKeys
+		d.reason = fmt.Sprintf("the number of keys without a lease has dropped from %d in %s to %d in %s", before, referenceName, after, name)
+		// Somebody who has restored the cluster did not want the reference.
+		isSameCluster := relation.Shared && !hasForked(relation) || !relation.Shared && b.isInPlaceOf(reference)
+		d.isReferenceBetter = isSameCluster && !j.wasUsedInDoubt(b)
+	default:
+		if isRelated, err := j.isRelated(b, reference, relation); isRelated || err != nil {
+			return nil, err
 		}
-		return isUsable(b) && (!b.isUnverified() || b.recorded.hadNoVerdict)
+		d.kind = otherHistory
+		d.reason = fmt.Sprintf("%s does not continue the history of %s", name, referenceName)
+		hasStartedOver := relation.Differs && b.isInPlaceOf(reference)
+		d.isReferenceBetter = hasStartedOver && after < before && !j.wasUsedInDoubt(b)
 	}
-	if i := slices.IndexFunc(s.backups, isAccepted); better == nil && i >= 0 {
-		better = s.backups[i]
+	showsLoss := func(earlier *Backup) bool {
+		kind := earlier.doubt.kind
+		return !earlier.isInSetOf(b) && (kind == d.kind || kind == lostKeys || kind == otherHistory)
 	}
-	better = cmp.Or(better, s.chosen)
-	var lines []string
-	for i, b := range s.backups {
-		if i < maxCandidates || b == better || b == s.chosen {
-			lines = append(lines, "  "+s.describe(b))
-		}
-	}
-	err = fmt.Errorf("%w.\nThe candidates, newest first:\n%s", err, strings.Join(lines, "\n"))
-	if s.inArchive {
-		return problem.Next(err, "Extract the archive, and specify one of its files, such as %s", DisplayName(better.Name))
-	}
-	return problem.Next(err, "Specify one of them, for example with `etcd-drill %s %s`. To compare them, run `etcd-drill inspect %s`",
-		command, shell.Path(s.name(better)), shell.Path(s.location))
+	d.isNews = !slices.ContainsFunc(j.doubted, showsLoss) && (d.kind == lostKeys || hasForked(relation) || !b.mayLag(reference))
+	return d, nil
 }
 
-func (s selection) describe(b *Backup) string {
-	var details []string
-	switch {
-	case !isUsable(b):
-		details = append(details, "cannot be restored")
-	case b.Source.RestorePoint > 0:
-		details = append(details, fmt.Sprint("revision ", b.Source.RestorePoint))
+// isRelated reports whether a backup shares a record with one that is not in doubt. If compaction has left no record to compare, the
+// revisions and members decide.
+func (j *judge) isRelated(b, reference *Backup, relation offline.Relation) (bool, error) {
+	previous := reference
+	if n := len(j.doubted); n > 0 {
+		previous = j.doubted[n-1]
 	}
-	if b.isUnverified() {
-		details = append(details, "not verified")
+	if relation.Shared {
+		// With a lower revision, it is an earlier state unless something shows a restore.
+		hasAdvanced := previous.Source.RestorePoint < b.Source.RestorePoint
+		return hasAdvanced || !b.isBehind(reference) || hasForked(relation) || b.supersedes(reference), nil
 	}
-	if len(details) == 0 {
-		return shell.Path(s.name(b))
+	withPrevious, err := j.compared.relate(previous, b)
+	if err != nil {
+		return false, err
 	}
-	return shell.Path(s.name(b)) + " (" + strings.Join(details, ", ") + ")"
+	continues := withPrevious.Shared && !hasForked(withPrevious) || b.continues(previous, withPrevious)
+	if continues && !relation.Differs && b.Source.RestorePoint >= reference.Source.RestorePoint {
+		return true, nil
+	}
+	if continues && previous.doubt != nil && previous.doubt.kind == otherHistory { // it has no older records than that one
+		return false, nil
+	}
+	relations, err := j.compared.relateAll(j.trusted, b)
+	return slices.ContainsFunc(relations, func(r offline.Relation) bool { return r.Shared }), err
 }
 
-// WithAlternatives adds the other backups in the directory to the error about a chosen backup that is corrupt. It accepts the result of a
-// failed Receive.
-func (r Received) WithAlternatives(err error) error {
-	if !r.HasAlternatives() || !recovery.ProvedBad(err) {
-		return err
-	}
-	s := r.selections[0]
-	s.chosen.Problem = cmp.Or(s.chosen.Problem, "it is corrupt")
-	return s.withCandidates(err, nil, r.command)
+// wasUsedInDoubt reports whether a backup between the last trusted one and b has writes of its own that may be worth keeping.
+func (j *judge) wasUsedInDoubt(b *Backup) bool {
+	return slices.ContainsFunc(j.doubted, func(earlier *Backup) bool {
+		isRejected := earlier.doubt.kind == unverified && !earlier.recorded.hadNoVerdict
+		return earlier.doubt.kind != earlierState && !isRejected && !earlier.isInSetOf(b)
+	})
 }
 
-// HasAlternatives reports whether the backup was chosen from a directory or an archive that has another usable one.
-func (r Received) HasAlternatives() bool {
-	return len(r.selections) > 0 &&
-		slices.ContainsFunc(r.selections[0].backups, func(b *Backup) bool { return b != r.selections[0].chosen && isUsable(b) })
+// isInPlaceOf reports whether the backup's cluster has a member ID or an address of another backup's.
+func (b *Backup) isInPlaceOf(other *Backup) bool {
+	return b.SharesMember(other) || b.sharesPeerURL(other)
+}
+
+// mayLag reports whether the backup may be from a member that was behind the one that an earlier backup is from.
+func (b *Backup) mayLag(earlier *Backup) bool {
+	wasTakenTogether := len(b.Source.Members) > 1 && b.Saved.Sub(earlier.Saved).Abs() <= clockJitter
+	return b.isBehind(earlier) && (b.recorded.isBehind || !b.recorded.isRewound && wasTakenTogether)
 }

@@ -15,7 +15,7 @@ func TestMeantKeepsExplicitFileNextToMissingPath(t *testing.T) {
 	if err := os.WriteFile(empty, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	backups := Meant(Backups(t.Context(), empty, filepath.Join(dir, "missing")))
+	backups := meant(Backups(t.Context(), empty, filepath.Join(dir, "missing")))
 	if len(backups) != 2 {
 		t.Fatalf("got %d backups, want the empty file and the missing path", len(backups))
 	}
@@ -24,8 +24,8 @@ func TestMeantKeepsExplicitFileNextToMissingPath(t *testing.T) {
 			backup.Problem = "it is empty"
 		}
 	}
-	choice, err := Choose(backups, nil)
-	if err != nil || choice.Newest.Name != empty || choice.Doubt != "" {
+	choice, err := findNewest(backups, nil)
+	if err != nil || choice.Newest.Name != empty || choice.ambiguity != "" {
 		t.Errorf("got %+v, %v, want an unambiguous choice of the empty file", choice, err)
 	}
 }

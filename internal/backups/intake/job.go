@@ -2,15 +2,17 @@ package intake
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 	"time"
 )
 
 // job is a series of backups whose names differ only in the time.
 type job struct {
-	last         *Backup // the newest backup, even if it cannot be restored
-	newestUsable *Backup // the newest backup that can be restored; nil if there is none
-	inNewestSet  bool    // last is among the backups that were taken at about the same time as the newest one
+	last         *Backup   // the newest backup, even if it cannot be restored
+	newestUsable *Backup   // the newest backup that can be restored; nil if there is none
+	backups      []*Backup // newest first
+	inNewestSet  bool      // last is among the backups that were taken at about the same time as the newest one
 }
 
 // jobsOf groups sorted backups into jobs, newest first.
@@ -23,6 +25,7 @@ func jobsOf(backups []*Backup) (jobs []*job) {
 			known[backup.job] = j
 			jobs = append(jobs, j)
 		}
+		j.backups = append(j.backups, backup)
 		if j.newestUsable == nil && isUsable(backup) {
 			j.newestUsable = backup
 		}
@@ -51,6 +54,62 @@ func markNewestSet(jobs []*job, now time.Time) {
 			j.inNewestSet = j.last.wasTakenWith(newest.last)
 		}
 	}
+}
+
+// isStale reports whether the job ended so long before a backup that it does not matter which cluster it belongs to.
+func (j *job) isStale(newest *Backup) bool {
+	return !j.inNewestSet && newest.Saved.Sub(j.last.Saved) > ambiguityWindow
+}
+
+// withoutReplaced drops the jobs whose cluster has been replaced by that of the latest job, as in a restore. The names that the backup
+// command writes then change, because they include the cluster ID.
+func withoutReplaced(jobs []*job, relate relateFunc) ([]*job, error) {
+	latest := jobs[0]
+	kept := []*job{latest}
+	for i, other := range jobs[1:] {
+		isReplaced := false
+		if i < maxCompared && !other.isStale(latest.last) {
+			var err error
+			if isReplaced, err = latest.replaces(other, relate); err != nil {
+				return nil, err
+			}
+		}
+		if !isReplaced {
+			kept = append(kept, other)
+		}
+	}
+	return kept, nil
+}
+
+// replaces reports whether the job has a different history than the other one, which it has followed in the same place. Two clusters that
+// have run at the same time do not qualify.
+func (j *job) replaces(other *job, relate relateFunc) (bool, error) {
+	b, old := j.newestUsable, other.newestUsable
+	if b == nil || old == nil || !b.isLaterThan(other.last) {
+		return false, nil
+	}
+	relation, err := relate(old, b)
+	hasMoved := relation.Shared && b.recorded.series != "" && old.recorded.series != ""
+	isInSamePlace := hasMoved || b.sharesPeerURL(old)
+	if err != nil || !isInSamePlace || b.continues(old, relation) {
+		return false, err
+	}
+	i := slices.IndexFunc(j.backups, func(own *Backup) bool { return own.isRead() && !own.isLaterThan(other.last) })
+	if i < 0 {
+		return true, nil
+	}
+	earlier := j.backups[i]
+	withOwn, ownErr := relate(earlier, b)
+	withOld, oldErr := relate(earlier, old)
+	return !b.continues(earlier, withOwn) || old.continues(earlier, withOld), errors.Join(ownErr, oldErr)
+}
+
+// isLaterThan reports whether b was taken after a backup of a different job. Close modification times may be those of a copy.
+func (b *Backup) isLaterThan(other *Backup) bool {
+	if own, others := b.sequenceTime, other.sequenceTime; own.isKnown() && others.isKnown() && !own.at.Equal(others.at) {
+		return own.at.After(others.at) && !b.isInFuture()
+	}
+	return !other.Saved.IsZero() && !b.isInFuture() && !other.wasTakenWith(b)
 }
 
 // wasTakenWith reports whether b was taken at about the same time as the newest backup. If only one of the two has a time from its

@@ -21,6 +21,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/etcd-drill/etcd-drill/internal/etcdfile/dbpages"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
 )
@@ -72,7 +73,7 @@ func Open(ctx context.Context, path string, waiting func()) (*Dir, error) {
 		lock:         lock,
 		job:          scope + rand.Text()[:12],
 		lockScope:    scope,
-		CountKeys:    countUnleasedKeys,
+		CountKeys:    dbpages.CountUnleasedKeys,
 		beforeChange: func() error { return nil },
 	}, nil
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/recovery"
+	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
 
 func TestComparisonLimit(t *testing.T) {
@@ -32,11 +33,12 @@ func TestComparisonLimit(t *testing.T) {
 				}
 				backups = append(backups, backup)
 			}
-			compared := 0
-			choice, err := Choose(backups, func(_, _ *Backup) (bool, error) {
-				compared++
-				return false, nil
+			pairs := map[[2]*Backup]bool{}
+			choice, err := findNewest(backups, func(a, b *Backup) (offline.Relation, error) {
+				pairs[[2]*Backup{a, b}] = true
+				return offline.Relation{}, nil
 			})
+			compared := len(pairs)
 			warned := strings.Contains(strings.Join(choice.Warnings, "\n"), "not compared")
 			if err != nil || compared != c.wantCompared || warned != c.wantWarning {
 				t.Errorf("got %d comparisons, the warnings %q and the error %v; want %+v", compared, choice.Warnings, err, c)
