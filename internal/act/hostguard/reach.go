@@ -194,7 +194,7 @@ func remoteReach(commands []command) reach {
 		}
 		words = slices.Concat(words, c.args, c.values)
 	}
-	switch most { //nolint:exhaustive // the others stand
+	switch most {
 	case staysLocal:
 		return controls
 	case uploads:

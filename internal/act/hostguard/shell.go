@@ -152,7 +152,7 @@ func (r shellReader) addStatement(statement *syntax.Stmt) {
 	}
 	for _, redirect := range statement.Redirs {
 		target := r.constants.text(redirect.Word)
-		switch redirect.Op { //nolint:exhaustive // the others write to a file
+		switch redirect.Op {
 		case syntax.Hdoc, syntax.DashHdoc:
 			c.input = r.constants.text(redirect.Hdoc)
 		case syntax.WordHdoc:
