@@ -5,6 +5,7 @@ package e2e
 import (
 	"context"
 	"os"
+	"path/filepath"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
@@ -41,9 +42,14 @@ var _ = Describe("restore --yes accepts no risk:", func() {
 		cluster.expectKeys(ctx, "before")
 	})
 
-	It("v2 API keys", Label("nightly"), func(ctx SpecContext) {
+	It("v2 API keys, and a corrupt database", Label("nightly"), func(ctx SpecContext) {
 		cluster, backup := startOwnCluster(ctx, "a")
 		a := cluster[0]
+		cluster.stop(ctx)
+		database := must(os.ReadFile(filepath.Join(a.dataDir, "member/snap/db")))
+		copy(database[48:], "ZZZZZZZZ") // in the first meta page
+		a.expectRefusal(ctx, 2, restore.ErrCorruptDatabase, a.put("copy.db", database))
+
 		a.wipe()
 		Expect(os.CopyFS(a.dataDir, os.DirFS("../recovery/testdata/v2-etcd-3.5.35"))).To(Succeed())
 		a.expectRefusal(ctx, 2, restore.ErrV2Keys, backup)
