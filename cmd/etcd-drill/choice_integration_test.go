@@ -123,7 +123,9 @@ func (l *life) expectCheck(t *testing.T, dir string) {
 
 func askInspect(t *testing.T, dir string) answer {
 	t.Helper()
-	out, err := program(t, "inspect", dir, "-w", "json").Output()
+	cmd := program(t, "inspect", dir, "-w", "json")
+	cmd.Stderr = t.Output()
+	out, err := cmd.Output()
 	var found inspectJSON
 	NewWithT(t).Expect(json.Unmarshal(out, &found)).To(Succeed(), "%v", err)
 	return answer{isAccepted: err == nil, file: strings.TrimPrefix(found.Restore, dir+"/")}
