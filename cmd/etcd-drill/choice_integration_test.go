@@ -29,7 +29,7 @@ type answer struct {
 
 func TestCommandsChooseTheRightBackup(t *testing.T) {
 	t.Parallel()
-	first, last := etcdtest.SeedsOr(t, "1-5")
+	first, last := etcdtest.SeedsOr(t, "23-27")
 	for seed := first; seed <= last; seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
