@@ -98,8 +98,12 @@ func (m *Masker) add(text string) {
 	defer m.mu.Unlock()
 	for line := range strings.Lines(text) {
 		line = strings.TrimSpace(line)
-		for _, form := range []string{line, strings.ReplaceAll(line, "'", `'\''`)} {
-			if len(form) >= minBytes && !slices.Contains(m.values, form) {
+		if len(line) < minBytes {
+			continue
+		}
+		asPattern := `\` + strings.Join(strings.Split(line, ""), `\`) // bash prints the right side of [[ A == "B" ]] like this
+		for _, form := range []string{line, strings.ReplaceAll(line, "'", `'\''`), asPattern} {
+			if !slices.Contains(m.values, form) {
 				m.values = append(m.values, form)
 			}
 		}

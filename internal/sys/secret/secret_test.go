@@ -62,6 +62,7 @@ func TestASecretIsMaskedToItsEnd(t *testing.T) {
 		"++ export PASSPHRASE=no 1 knows\n":                                       "++ export PASSPHRASE=%\n",
 		"+ export 'PASSPHRASE=made up'\nfailed":                                   "+ export 'PASSPHRASE=%\nfailed",
 		"+(a.sh:3): PASS=\"made\" up":                                             "+(a.sh:3): PASS=%",
+		"+ PASS=mäde-up-1\n+ [[ a == \\m\\ä\\d\\e\\-\\u\\p\\-\\1 ]]":              "+ PASS=%\n+ [[ a == % ]]",
 		"+ PASS=$'made\\tup'":                                                     "+ PASS=%",
 		"+ PASS='tis made up\n+ exit 1":                                           "+ PASS=%\n+ exit 1",
 		"+ tool --passphrase=made up":                                             "+ tool --passphrase=%",

@@ -80,7 +80,7 @@ type refusalError struct{ error }
 
 func (r refusalError) Unwrap() error { return r.error }
 
-func (refusalError) Is(target error) bool { return errors.Is(spec.ErrUsage, target) }
+func (refusalError) Is(target error) bool { return target == spec.ErrUsage }
 
 // scriptRefusal returns a usage error if one of the user's scripts has been refused during the run.
 func (d *Drill) scriptRefusal() error {

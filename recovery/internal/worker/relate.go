@@ -69,12 +69,11 @@ func relate(paths [2]string) (r Relation, err error) {
 // compareLatest looks up the latest records of s that are not beyond the other store's restore point.
 func (r *Relation) compareLatest(s, other recordStore) {
 	records := s.Cursor()
-	key, value := records.Seek(mvcc.RevToBytes(mvcc.Revision{Main: other.revision + 1}, mvcc.NewRevBytes()))
-	if key == nil {
-		key, value = records.Last()
-	} else {
-		key, value = records.Prev()
+	latest := records.Prev
+	if beyond, _ := records.Seek(mvcc.RevToBytes(mvcc.Revision{Main: other.revision + 1}, mvcc.NewRevBytes())); beyond == nil {
+		latest = records.Last
 	}
+	key, value := latest()
 	for seen := 0; key != nil && seen < latestCompared; seen++ {
 		switch found := other.Get(key); {
 		case len(value) == 0: // a bump's placeholder
