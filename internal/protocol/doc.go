@@ -1,5 +1,5 @@
-// Package protocol implements the conversation between a test and "etcd-drill rehearse --app -": one step per line of input, and one line
-// of JSON for each. Released clients depend on it, so fields can only be added. See docs/protocol.md.
+// Package protocol implements the conversation between a test and "etcd-drill rehearse --app -" or "etcd-drill observe URLS -": one request
+// per line of input, and one line of JSON for each. Released clients depend on it, so fields can only be added. See docs/protocol.md.
 //
 // It may import drill and the groups below it.
 package protocol

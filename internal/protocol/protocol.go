@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"sync"
+	"time"
 
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
@@ -35,6 +36,10 @@ type Response struct {
 	Warnings []string `json:"warnings,omitempty"`
 	// Unverified is the reason why a run has passed without a verification of its data.
 	Unverified string `json:"unverified,omitempty"`
+	// LostWrites, Outage and Report are only in the last line of an observation, and only if they are known.
+	LostWrites *int64        `json:"lostWrites,omitempty"`
+	Outage     time.Duration `json:"outageNanoseconds,omitempty"`
+	Report     string        `json:"report,omitempty"` // the absolute path of the HTML report
 }
 
 // Cluster runs the steps.

@@ -16,6 +16,7 @@ func TestFieldsAreFrozenAndDocumented(t *testing.T) {
 	frozen := []string{
 		"protocol int", "version string", "members []string", "endpoints map[string]string", "ca string", "cert string", "key string",
 		"user string", "password string", "error string", "result report.Result", "notes []string", "warnings []string", "unverified string",
+		"lostWrites *int64", "outageNanoseconds time.Duration", "report string",
 	}
 	page, err := os.ReadFile("../../docs/protocol.md")
 	if err != nil {
@@ -44,6 +45,7 @@ func TestRead(t *testing.T) {
 		"finish without line break":  {"finish", []string{"finish"}},
 		"byte order marks":           {"\ufeffcompact\n\ufeff# a\n\ufeff finish\t\r\n", []string{"compact", "!no step", "finish"}},
 		"finish written as a step":   {"- 'finish' # done\n", []string{"finish"}},
+		"cleanup is only a step":     {"cleanup\nfinish\n", []string{"cleanup", "finish"}},
 		"no finish":                  {"kill: m1\n", []string{"kill: m1"}},
 		"truncated step":             {"compact\nwait: 1", []string{"compact"}},
 		"no step":                    {"\n \r\n# comment\n", []string{"!no step", "!no step", "!no step"}},

@@ -1,0 +1,57 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/spf13/pflag"
+
+	"github.com/etcd-drill/etcd-drill/drill"
+	"github.com/etcd-drill/etcd-drill/internal/protocol"
+	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/sys/problem"
+	"github.com/etcd-drill/etcd-drill/internal/workflow/observation"
+)
+
+// observesCaller reports whether observe's arguments have "-" in place of a command, so that the test is the caller. See docs/protocol.md.
+func observesCaller(args []string) bool { return len(args) == 2 && args[1] == callerApp }
+
+// callerTest returns the test of "observe URLS -", and a context that is canceled when that test is gone.
+func (c *conversation) callerTest(ctx context.Context, flags *pflag.FlagSet) (context.Context, *observedTest, error) {
+	if name := firstGiven(flags, "write-out", metricsFlag, metricsNameFlag); name != "" {
+		return ctx, nil, usage(problem.Next(fmt.Errorf("--%s cannot be used when a test calls observe", name),
+			"The test receives the result, and --out keeps the report"))
+	}
+	ctx, cancel := context.WithCancelCause(ctx) // the process exits when the command returns
+	requests := protocol.ReadObservation(c.proc.stdin, cancel)
+	test := &observedTest{name: "the test"}
+	test.execute = func(ctx context.Context) error {
+		inCleanup, err := protocol.AwaitEnd(ctx, requests, c.out)
+		if err != nil {
+			cancel(err) // an error would mean that the test has failed
+		} else if inCleanup {
+			return observation.ErrCleaningUp
+		}
+		return nil
+	}
+	return ctx, test, c.followCaller(ctx, cancel)
+}
+
+// describeObservation prepares the last line of an observation.
+func (c *conversation) describeObservation(result drill.Report) {
+	c.describe(result)
+	if lost, unknown := report.Measure(result, report.TargetMaxLost); unknown == "" {
+		c.measured.LostWrites = &lost
+	}
+	if outage, unknown := report.Measure(result, report.TargetRTO); unknown == "" {
+		c.measured.Outage = time.Duration(outage)
+	}
+	path, absErr := filepath.Abs(filepath.Join(result.Folder, "report.html"))
+	if _, err := os.Stat(path); errors.Join(absErr, err) == nil {
+		c.measured.Report = path
+	}
+}
