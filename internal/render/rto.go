@@ -4,6 +4,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dustin/go-humanize/english"
+
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/sys/human"
 )
@@ -22,6 +24,21 @@ func uncountedLines(r report.RTO) []string {
 		return nil
 	}
 	return []string{"excludes " + human.Duration(r.Uncounted) + ": only the first 3s of confirming the loss of quorum count"}
+}
+
+// outageLines returns the line with the length of each outage, if an observed cluster had several, or had one before it stayed down.
+func outageLines(r report.RTO) []string {
+	var lengths []string
+	for _, outage := range r.Outages {
+		lengths = append(lengths, human.Duration(outage.Duration))
+	}
+	if !r.Complete {
+		lengths = append(lengths, "one that did not end")
+	}
+	if len(lengths) < 2 {
+		return nil
+	}
+	return []string{human.Plural(len(lengths), "outage") + ": " + english.WordSeries(lengths, "and")}
 }
 
 // rtoShare returns d as a percentage of the time until the end of the last part. There must be at least one part.

@@ -4,7 +4,10 @@ import (
 	"slices"
 	"time"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+
 	"github.com/etcd-drill/etcd-drill/harness/identity"
+	"github.com/etcd-drill/etcd-drill/internal/compare"
 )
 
 // The thresholds for the gap, which is the time since the cluster last showed that it serves clients.
@@ -62,6 +65,9 @@ type machine struct {
 	reference    Sighting               // the latest sighting of the current lineage that has a member list
 	listChanged  bool                   // a member has been added or removed
 
+	majorityWasDown bool // majorityDown has been set at some time
+	interrupted     bool // there has been an interruption since the reference was sighted
+
 	writing     bool      // a probe is carrying out a writePlan
 	writeWanted time.Time // a sighting that starts after this time must be followed by a write
 	confirmed   time.Time // the start of the latest sighting that was followed by an acknowledged write
@@ -99,11 +105,13 @@ func (m *machine) tick(now time.Time) {
 	case m.phase == serving && gap > holdGap:
 		m.phase = held
 	}
+	m.interrupted = m.interrupted || m.phase != serving
 }
 
 // needsMembersDown reports whether it matters which of the original members are down at the given time.
 func (m *machine) needsMembersDown(at time.Time) bool {
-	return at.Sub(m.lastAlive) > briefGap && m.current == m.original && !m.majorityDown
+	hasOriginalMember := m.current == m.original || m.current.rebuild != nil
+	return at.Sub(m.lastAlive) > briefGap && hasOriginalMember && !m.majorityDown
 }
 
 // membersDown records which of the original members were found to be down at the given time.
@@ -115,6 +123,7 @@ func (m *machine) membersDown(at time.Time, ids []identity.MemberID) {
 	up := slices.DeleteFunc(slices.Clone(voters), func(id identity.MemberID) bool { return slices.Contains(ids, id) })
 	if len(voters) > 0 && 2*len(up) <= len(voters) {
 		m.majorityDown = true
+		m.majorityWasDown = true
 	}
 }
 
@@ -172,6 +181,10 @@ func (m *machine) sighted(before baseline, s Sighting, now time.Time) *writePlan
 	isCurrent := before.current.includes(s)
 	m.probes[s.URL] = probeResult{cluster: s.Cluster, isCurrent: isCurrent}
 	if isCurrent {
+		// The index was read before the revision, so it is not ahead of that revision.
+		if applied := before.current.applied; applied > 0 {
+			m.current.trail = m.current.trail.With(compare.LogPosition{Cluster: s.Cluster, Applied: applied, Revision: s.revision})
+		}
 		m.advance(s)
 	}
 	if m.writing || !m.counts(s.URL) {
@@ -186,7 +199,7 @@ func (m *machine) sighted(before baseline, s Sighting, now time.Time) *writePlan
 	case before.original.includes(s):
 		target = m.original
 	case slices.Contains(m.after, s.URL):
-		target = &lineage{number: m.highestLineage + 1, cluster: s.Cluster}
+		target = &lineage{number: m.highestLineage + 1, cluster: s.Cluster, members: m.lastMembers()}
 	default:
 		return nil
 	}
@@ -194,6 +207,15 @@ func (m *machine) sighted(before baseline, s Sighting, now time.Time) *writePlan
 	// The canary is the first write to a restored cluster. In the original lineage, it follows the workload's last write.
 	needsCanary := target.first.Revision == 0 && (target != m.original || m.workload == workloadStopped)
 	return &writePlan{lineage: target, sighting: s, canary: needsCanary}
+}
+
+// lastMembers returns the member list from which a new lineage may have been forced. It ignores a cluster that has only responded in
+// between, such as an empty one that the failed members have formed.
+func (m *machine) lastMembers() []*pb.Member {
+	if m.current.rebuild != nil && len(m.current.members) > 1 {
+		return m.current.members
+	}
+	return m.original.members
 }
 
 // counts reports whether a response at the URL shows that the cluster serves clients. Once the workload has stopped, only the recovered
@@ -206,10 +228,7 @@ func (m *machine) counts(url string) bool {
 func (m *machine) advance(s Sighting) {
 	m.current.applied = max(m.current.applied, s.applied)
 	if s.List != nil && s.started.After(m.reference.started) {
-		if m.reference.List != nil && !slices.Equal(memberIDs(m.reference.List), memberIDs(s.List)) {
-			m.listChanged = true
-		}
-		m.reference = s
+		m.recordMembers(s)
 	}
 	if m.phase != serving {
 		return
@@ -218,6 +237,22 @@ func (m *machine) advance(s Sighting) {
 	if hasWorkload := m.workload == workloadRunning && m.current == m.original; !hasWorkload && m.counts(s.URL) {
 		m.markAlive(s.started)
 	}
+}
+
+// recordMembers makes a sighting with a member list the reference.
+func (m *machine) recordMembers(s Sighting) {
+	isFirst := m.reference.List == nil
+	if !isFirst && !slices.Equal(memberIDs(m.reference.List), memberIDs(s.List)) {
+		m.listChanged = true
+	}
+	// A new lineage that has been seen with the other members did not lose its writes by dropping them.
+	mayBeRebuilt := isFirst || m.interrupted && m.current == m.original
+	if survivor := m.current.survivorIn(s); survivor != 0 && mayBeRebuilt {
+		m.current.rebuild = &Rebuild{Survivor: survivor, Voters: VoterIDs(m.current.members), Position: s.position()}
+	}
+	m.current.members = s.List
+	m.reference = s
+	m.interrupted = m.phase != serving
 }
 
 // needsWrite reports whether a probe should write to the current lineage. An interruption can only be ended by a sighting that started

@@ -23,6 +23,7 @@ func newSimulation(t *testing.T, after ...string) *simulation {
 	s.workload = workloadRunning
 	s.acknowledged(s.now, 100, "key")
 	s.see("a", originalAt(2))
+	s.see("a", originalAt(2)) // starts the trail
 	return s
 }
 
@@ -127,10 +128,11 @@ func TestConfirmationUsesACurrentMemberList(t *testing.T) {
 
 func TestReplacementIsRecognized(t *testing.T) {
 	for name, change := range map[string]func(*Sighting){
-		"different cluster ID": func(s *Sighting) { s.Cluster = 2 },
-		"new Raft log":         func(s *Sighting) { s.applied = 5 },
-		"lower revision":       func(s *Sighting) { s.revision = 99 },
-		"lost put":             func(s *Sighting) { s.lostPut = true },
+		"different cluster ID":            func(s *Sighting) { s.Cluster = 2 },
+		"new Raft log":                    func(s *Sighting) { s.applied = 5 },
+		"new Raft log that has caught up": func(s *Sighting) { s.applied, s.revision = 300, 400 },
+		"lower revision":                  func(s *Sighting) { s.revision = 99 },
+		"lost put":                        func(s *Sighting) { s.newestPut = putLost },
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newSimulation(t, "a")

@@ -137,7 +137,7 @@ func (p *probe) sight(ctx context.Context, before baseline) (Sighting, error) {
 		s.List = list.Members
 	}
 	if before.interrupted && s.Cluster == before.original.cluster {
-		s.lostPut, err = p.lacks(ctx, before.original.newestPut)
+		s.newestPut, err = p.lookUp(ctx, before.original.newestPut)
 	}
 	return s, err
 }
@@ -157,23 +157,25 @@ func (p *probe) statusOf(ctx context.Context, header *pb.ResponseHeader) (member
 	return memberstatus.Status{}, harness.ErrOtherMember
 }
 
-// lacks reports whether the cluster's history is missing an acknowledged put. After --force-new-cluster on a lagging member, other clients'
-// writes can hide that loss from the revision.
-func (p *probe) lacks(ctx context.Context, want put) (bool, error) {
+// lookUp looks for an acknowledged put in the cluster's history. After --force-new-cluster on a lagging member, other clients' writes can
+// hide its loss from the revision.
+func (p *probe) lookUp(ctx context.Context, want put) (putStatus, error) {
 	if want.key == "" {
-		return false, nil
+		return putNotChecked, nil
 	}
 	key := p.observer.opts.Access().Prefix + want.key
 	response, err := p.client.Get(ctx, key, clientv3.WithRev(want.revision), clientv3.WithKeysOnly())
 	switch {
 	case errors.Is(err, rpctypes.ErrFutureRev):
-		return true, nil
+		return putLost, nil
 	case errors.Is(err, rpctypes.ErrCompacted):
-		return false, nil
+		return putCompacted, nil
 	case err != nil:
-		return false, err
+		return putNotChecked, err
+	case len(response.Kvs) == 0 || response.Kvs[0].ModRevision != want.revision:
+		return putLost, nil
 	}
-	return len(response.Kvs) == 0 || response.Kvs[0].ModRevision != want.revision, nil
+	return putKept, nil
 }
 
 // write carries out a plan. It writes the canary key at most once per lineage, even if an earlier attempt had an unknown outcome.

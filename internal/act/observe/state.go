@@ -8,6 +8,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"github.com/etcd-drill/etcd-drill/harness/identity"
+	"github.com/etcd-drill/etcd-drill/internal/compare"
 )
 
 // Interruption is a period in which clients could not write.
@@ -40,8 +41,15 @@ type State struct {
 	// interruption also counts as an outage. Stalls are the remaining long interruptions.
 	Outages []Interruption
 	Stalls  []Interruption
-	// Replaced reports whether the current cluster was restored or recreated, rather than continuing from the original cluster's data.
+	// Replaced reports whether the current cluster may lack some of the original cluster's history, because it was restored, recreated, or
+	// forced from a member that lagged.
 	Replaced bool
+	// Rebuild is nil unless the current cluster has dropped all members but one during an interruption.
+	Rebuild *Rebuild
+	// Trail is the course of the original cluster's Raft log.
+	Trail compare.LogTrail
+	// MajorityWasDown reports whether a majority of the members has been down at the same time.
+	MajorityWasDown bool
 	// ListChanged reports whether a member has been added or removed.
 	ListChanged bool
 	// Reference is the latest sighting of the current cluster that has a member list, or the zero value.
@@ -64,6 +72,10 @@ func (m *machine) state() State {
 		ListChanged: m.listChanged,
 		Reference:   m.reference,
 		First:       m.current.first,
+
+		Rebuild:         m.current.rebuild,
+		Trail:           m.original.trail,
+		MajorityWasDown: m.majorityWasDown,
 	}
 	for _, url := range m.after {
 		state.Serving = state.Serving || (m.phase == serving && m.probes[url].isCurrent)

@@ -153,13 +153,13 @@ type guardedLedger struct {
 // with an unknown outcome.
 func (g *guardedLedger) Append(e ledger.Entry) error {
 	g.mu.Lock()
-	// Within one lineage, a write that starts after another has returned never gets a lower revision.
-	revisionDecreased := e.Revision < g.newest.Revision && e.Call.After(g.newest.Return)
+	// Within one lineage, a write that starts after another has returned never gets a lower revision, or creates the same one.
+	isBehind := e.Revision < g.newest.Revision || e.Owns && e.Revision == g.newest.Revision
 	switch {
 	case e.Outcome != ledger.Acknowledged: // there is no revision to compare
-	case revisionDecreased:
+	case isBehind && e.Call.After(g.newest.Return):
 		e.Outcome = ledger.Unknown
-		e.Reason = "the response has a lower revision than an earlier write, which suggests that it came from a restored cluster"
+		e.Reason = "the revision has not advanced since an earlier write, which suggests that the response came from a restored cluster"
 		e.Owns = false
 		e.Revision = 0
 	case e.Revision > g.newest.Revision:

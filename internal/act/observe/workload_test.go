@@ -32,6 +32,7 @@ func TestGuardedLedger(t *testing.T) {
 		"a later revision":              {response(3, 4, 12), ledger.Acknowledged},
 		"an out-of-order response":      {response(1, 4, 9), ledger.Acknowledged},
 		"an earlier revision afterward": {response(3, 4, 9), ledger.Unknown},
+		"the same revision afterward":   {response(3, 4, 10), ledger.Unknown},
 		"no response":                   {ledger.Entry{Outcome: ledger.Unknown}, ledger.Unknown},
 	} {
 		written := &memoryLedger{}
