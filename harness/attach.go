@@ -5,13 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/url"
 	"syscall"
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+	"github.com/etcd-drill/etcd-drill/internal/sys/dialing"
 )
 
 // Started describes a member that was started externally.
@@ -30,7 +30,7 @@ func Attach(id identity.ClusterID, members []Started, access Access) *Cluster {
 		cluster.members = append(cluster.members, &Member{
 			seat:     m.Seat,
 			id:       m.ID,
-			node:     externalNode{Started: m},
+			node:     externalNode{Started: m, dialer: access.Dialer},
 			nodeName: m.Seat.Name,
 			access:   access,
 		})
@@ -39,7 +39,10 @@ func Attach(id identity.ClusterID, members []Started, access Access) *Cluster {
 }
 
 // externalNode is the Node of a member that was started externally.
-type externalNode struct{ Started }
+type externalNode struct {
+	Started
+	dialer Dialer
+}
 
 var _ Node = externalNode{}
 
@@ -63,14 +66,18 @@ const refusalTimeout = 15 * time.Second
 
 // Wait blocks until nothing is listening on the member's client URL. It always returns an error, because the exit status is unknown.
 func (n externalNode) Wait(ctx context.Context) (Exit, error) {
-	if err := AwaitGone(ctx, n.Started.Endpoint.Client); err != nil {
+	if err := awaitGone(ctx, n.dialer, n.Started.Endpoint.Client); err != nil {
 		return Exit{}, err
 	}
 	return Exit{}, fmt.Errorf("nothing is listening on %s", n.Started.Endpoint.Client)
 }
 
-// AwaitGone waits until the server at clientURL has refused connections for 15 seconds.
-func AwaitGone(ctx context.Context, clientURL string) error {
+// AwaitGone waits until the server at clientURL, which is one of the member's URLs, has refused connections for 15 seconds.
+func (m *Member) AwaitGone(ctx context.Context, clientURL string) error {
+	return awaitGone(ctx, m.access.Dialer, clientURL)
+}
+
+func awaitGone(ctx context.Context, dialer Dialer, clientURL string) error {
 	address := clientURL
 	if parsed, err := url.Parse(clientURL); err == nil {
 		address = parsed.Host
@@ -78,7 +85,9 @@ func AwaitGone(ctx context.Context, clientURL string) error {
 	lastSeen := time.Now()
 	condition := await.Condition{Name: "the server at " + clientURL + " to stop", Interval: 500 * time.Millisecond}
 	return await.Until(ctx, condition, func(ctx context.Context) error {
-		conn, err := (&net.Dialer{Timeout: time.Second}).DialContext(ctx, "tcp", address)
+		ctx, cancel := context.WithTimeout(ctx, connectTimeout)
+		defer cancel()
+		conn, err := dialing.TCP(ctx, dialer, address)
 		if err == nil {
 			err = conn.Close()
 		}

@@ -57,7 +57,7 @@ func untilExit(ctx context.Context, m *harness.Member) (context.Context, context
 			return
 		}
 		// The exit of a member that was started externally shows only at its port.
-		if harness.AwaitGone(ctx, endpoint.Client) == nil {
+		if m.AwaitGone(ctx, endpoint.Client) == nil {
 			cancel(fmt.Errorf("nothing is listening on %s", endpoint.Client))
 		}
 	}()

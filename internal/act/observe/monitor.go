@@ -3,7 +3,6 @@ package observe
 import (
 	"context"
 	"fmt"
-	"net"
 	"net/url"
 	"sync"
 	"sync/atomic"
@@ -15,6 +14,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+	"github.com/etcd-drill/etcd-drill/internal/sys/dialing"
 )
 
 // tickInterval is how often the machine's clock advances and the monitors are checked.
@@ -22,15 +22,16 @@ const tickInterval = 50 * time.Millisecond
 
 // monitor is an idle connection whose state shows whether one member is up. It neither logs in nor sends requests.
 type monitor struct {
-	member  identity.MemberID
-	client  *clientv3.Client
-	refused atomic.Bool // reconnecting has failed at least once
+	member     identity.MemberID
+	client     *clientv3.Client
+	refused    atomic.Bool // reconnecting has failed at least once
+	acceptedAt time.Time   // when isDown last opened a connection
 }
 
 // Monitor starts watching whether the members are up, given a URL for each of them. It must be called at most once, before Start.
 func (o *Observer) Monitor(ctx context.Context, urls map[identity.MemberID]string) error {
 	for id, endpoint := range urls {
-		client, err := harness.DialContext(ctx, endpoint, harness.Access{TLS: o.opts.TLS})
+		client, err := harness.DialContext(ctx, endpoint, harness.Access{TLS: o.opts.TLS, Dialer: o.opts.Dialer})
 		if err != nil {
 			return err
 		}
@@ -84,7 +85,7 @@ func (o *Observer) membersDown(ctx context.Context) (ids []identity.MemberID) {
 	isDown := make([]bool, len(o.monitors))
 	var wg sync.WaitGroup
 	for i, m := range o.monitors {
-		wg.Go(func() { isDown[i] = m.isDown(ctx) })
+		wg.Go(func() { isDown[i] = m.isDown(ctx, o.opts.Dialer) })
 	}
 	wg.Wait()
 	for i, m := range o.monitors {
@@ -97,16 +98,22 @@ func (o *Observer) membersDown(ctx context.Context) (ids []identity.MemberID) {
 
 // isDown reports whether the existing connection to the member is broken or a new one fails. Both checks are needed: a restarted member
 // accepts connections long before it serves them, and a host that loses power does not close its connections.
-func (m *monitor) isDown(ctx context.Context) bool {
+func (m *monitor) isDown(ctx context.Context, dialer harness.Dialer) bool {
 	if m.client.ActiveConnection().GetState() != connectivity.Ready {
 		return true
+	}
+	if time.Since(m.acceptedAt) < briefGap { // a connection through an API server is too expensive to open on every tick
+		return false
 	}
 	parsed, err := url.Parse(m.client.Endpoints()[0])
 	if err != nil {
 		return false
 	}
-	conn, err := (&net.Dialer{Timeout: time.Second}).DialContext(ctx, "tcp", parsed.Host)
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	conn, err := dialing.TCP(ctx, dialer, parsed.Host)
 	if err == nil {
+		m.acceptedAt = time.Now()
 		_ = conn.Close() // nothing was sent
 	}
 	return err != nil

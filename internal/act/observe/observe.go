@@ -32,6 +32,7 @@ type Options struct {
 	Cluster   identity.ClusterID // the original cluster's ID
 	TLS       *tls.Config
 	Login     harness.Login
+	Dialer    harness.Dialer // nil to connect directly
 	RunID     string
 	// CanaryKey is the key of the first write to the recovered cluster, relative to the prefix of Access.
 	CanaryKey string
@@ -39,7 +40,14 @@ type Options struct {
 
 // Access returns the settings for clients that see only the workload's keys and the canary key.
 func (o Options) Access() harness.Access {
-	return harness.Access{TLS: o.TLS, Login: o.Login, Prefix: Prefix + o.RunID + "/"}
+	access := o.unconfined()
+	access.Prefix = Prefix + o.RunID + "/"
+	return access
+}
+
+// unconfined returns the settings for clients that see all keys.
+func (o Options) unconfined() harness.Access {
+	return harness.Access{TLS: o.TLS, Login: o.Login, Dialer: o.Dialer}
 }
 
 // urls returns all given URLs, without duplicates.
@@ -177,7 +185,7 @@ func (o *Observer) tryEach(ctx context.Context, endpoints []string, request func
 	var errs []error
 	for _, endpoint := range endpoints {
 		err := func() error {
-			client, err := harness.DialContext(ctx, endpoint, harness.Access{TLS: o.opts.TLS, Login: o.opts.Login})
+			client, err := harness.DialContext(ctx, endpoint, o.opts.unconfined())
 			if err != nil {
 				return err
 			}

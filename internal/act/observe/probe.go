@@ -88,7 +88,7 @@ func (p *probe) step(ctx context.Context) (keep bool) {
 // connect creates a client if there is none. It fails if the existing connection was lost, so that the machine is notified immediately.
 func (p *probe) connect(ctx context.Context) (err error) {
 	if p.client == nil {
-		p.client, err = harness.DialContext(ctx, p.url, harness.Access{TLS: p.observer.opts.TLS, Login: p.observer.opts.Login})
+		p.client, err = harness.DialContext(ctx, p.url, p.observer.opts.unconfined())
 		return err
 	}
 	if p.client.ActiveConnection().GetState() != connectivity.Ready {

@@ -12,7 +12,7 @@ import (
 func (l Living) Links(ctx context.Context, member MemberStatus) (map[identity.MemberID]bool, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, requestTimeout, fmt.Errorf("%w within %s", ErrUnreachable, requestTimeout))
 	defer cancel()
-	sample, err := metrics.Read(ctx, member.Endpoint, l.tlsConfig(member.Endpoint))
+	sample, err := metrics.Read(ctx, l.Dialer, member.Endpoint, l.tlsConfig(member.Endpoint))
 	if err != nil {
 		return nil, err
 	}

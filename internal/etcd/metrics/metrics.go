@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/dialing"
 )
 
 // maxBytes limits the size of a response. A busy member returns a few hundred KiB.
@@ -18,17 +20,13 @@ const maxBytes = 16 << 20
 // Sample holds the value of each series, by its name and labels as the member writes them.
 type Sample map[string]float64
 
-// Read returns the member's current metrics. config may be nil.
-func Read(ctx context.Context, clientURL string, config *tls.Config) (Sample, error) {
+// Read returns the member's current metrics. dialer and config may be nil.
+func Read(ctx context.Context, dialer dialing.Dialer, clientURL string, config *tls.Config) (Sample, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, clientURL+"/metrics", nil)
 	if err != nil {
 		return nil, fmt.Errorf("read metrics: %w", err)
 	}
-	client := http.Client{
-		Transport:     &http.Transport{TLSClientConfig: config, DisableKeepAlives: true},
-		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }, // contact only this URL
-	}
-	response, err := client.Do(request)
+	response, err := dialing.HTTPClient(dialer, config).Do(request)
 	if err != nil {
 		return nil, fmt.Errorf("read metrics: %w", err)
 	}
