@@ -23,9 +23,11 @@ type Client struct {
 	Server string
 	// Namespace is the namespace from the kubeconfig or of the pod that this process runs in, or else "default".
 	Namespace string
+	// Context is the name of the kubeconfig context. It is empty for a pod's service account.
+	Context string
 
 	requests    *http.Client
-	upgrades    *http.Client      // for Exec
+	upgrades    *http.Client      // for Exec and Forward
 	login       http.RoundTripper // gets credentials, but sends nothing
 	credentials *credentials
 	retry       retryPolicy

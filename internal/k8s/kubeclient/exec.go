@@ -38,13 +38,7 @@ func (c *Client) Exec(ctx context.Context, path string, stream io.ReadWriter) er
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	// Version 5 adds closing stdin separately. That is not needed here, so version 4 from older servers also works.
-	options := &websocket.DialOptions{HTTPClient: c.upgrades, Subprotocols: []string{"v5.channel.k8s.io", "v4.channel.k8s.io"}}
-	//nolint:bodyclose // on success, the body is the connection; on failure, Dial closes it
-	connection, response, err := websocket.Dial(ctx, c.Server+path, options)
-	if errors.Is(err, websocket.ErrBadStatus) {
-		text, _ := bounded.ReadAll(response.Body, bounded.Record) // Dial has buffered the beginning of the body
-		return statusError(response, text)
-	}
+	connection, err := c.upgrade(ctx, path, "v5.channel.k8s.io", "v4.channel.k8s.io")
 	if err != nil {
 		return err
 	}
@@ -60,6 +54,17 @@ func (c *Client) Exec(ctx context.Context, path string, stream io.ReadWriter) er
 		return nil
 	}
 	return err
+}
+
+// upgrade opens a WebSocket. If the server rejects it, the error is a *StatusError.
+func (c *Client) upgrade(ctx context.Context, path string, protocols ...string) (*websocket.Conn, error) {
+	//nolint:bodyclose // on success, the body is the connection; on failure, Dial closes it
+	connection, response, err := websocket.Dial(ctx, c.Server+path, &websocket.DialOptions{HTTPClient: c.upgrades, Subprotocols: protocols})
+	if errors.Is(err, websocket.ErrBadStatus) {
+		text, _ := bounded.ReadAll(response.Body, bounded.Record) // Dial has buffered the beginning of the body
+		return nil, statusError(response, text)
+	}
+	return connection, err
 }
 
 // errInputEnded indicates that the stream passed to Exec has reached EOF.
@@ -81,7 +86,7 @@ func ping(ctx context.Context, connection *websocket.Conn) error {
 
 // send copies input to the process until either the input or the connection is closed, and returns the reason.
 func send(ctx context.Context, connection *websocket.Conn, input io.Reader) error {
-	message := make([]byte, 1+messageBytes) // the first byte is channelStdin
+	message := make([]byte, 1+messageBytes) // the first byte is channelStdin, which equals channelData
 	for {
 		n, err := input.Read(message[1:])
 		if n > 0 {

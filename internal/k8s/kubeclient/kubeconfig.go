@@ -56,6 +56,7 @@ func Load(file, context string) (*Client, error) {
 		return nil, err
 	}
 	client.Namespace = namespace
+	client.Context = context
 	client.reconnects = true
 	return client, nil
 }
