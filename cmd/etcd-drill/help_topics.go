@@ -55,6 +55,7 @@ func flagTopics(command string) []flagTopic {
 		"observe": {
 			{title: "Observed cluster", flags: "write-to-it require-restore after members complete-within timeout"},
 			{title: "Credentials", flags: "cacert cert key user"},
+			{title: "Cluster in Kubernetes", flags: "port-forward kubeconfig context namespace"},
 		},
 		"restore": {
 			{title: "Restore", flags: "plan member initial-cluster dry-run yes force undo bump-revision etcd max-unpacked"},
@@ -80,7 +81,7 @@ func flagTopics(command string) []flagTopic {
 		{title: "Your application", flags: "app app-timeout app-settle no-bump"},
 		{title: "Additional checks", flags: "verify verify-timeout"},
 		{title: "Kubernetes API server", flags: "kubernetes kube-apiserver encryption-provider-config etcd-prefix"},
-		{title: "Connection to a running cluster", flags: "local manifest-dir config-file cacert cert key user rate"},
+		{title: "Connection to a running cluster", flags: "local manifest-dir config-file port-forward cacert cert key user rate"},
 		{title: "Bug hunting", flags: "duration profile keep-going shrink shard"},
 		{title: "Execution", flags: "dry-run count seed timeout"},
 		{title: "Kubernetes runtime", flags: "kubeconfig context namespace storage-class volume-size pod-template lose-node-command"},

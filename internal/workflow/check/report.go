@@ -18,6 +18,7 @@ func (c *backupCheck) Report(runErr error) report.Report {
 		return c.FinishReport(out, runErr)
 	}
 	out = report.WithTitle(out, spec.TitleOf(c.specAsFound()))
+	out.Notes = append(out.Notes, spec.ForwarderOf(d.Spec().UserBackup).Notes()...)
 	out.APIServer = c.apiServer
 	out.Digests = c.digests
 	out.Backup = c.backupReport(out.Spec.BumpRevision)

@@ -49,6 +49,7 @@ func TestOf(s spec.Spec, goals report.Goals, others ...UserCommand) report.Test 
 		if cluster := cmp.Or(b.Restored, b.Against); cluster != nil {
 			t.Cluster = EndpointsText(cluster.Endpoints)
 		}
+		t.Cluster = spec.ForwarderOf(b).Qualify(t.Cluster)
 	}
 	return t
 }
