@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/etcd-drill/etcd-drill/drill"
@@ -19,6 +20,15 @@ import (
 
 // observesCaller reports whether observe's arguments have "-" in place of a command, so that the test is the caller. See docs/protocol.md.
 func observesCaller(args []string) bool { return len(args) == 2 && args[1] == callerApp }
+
+// chooseTest returns the test that the arguments specify, or nil if there is none, and the context for the observation.
+func (o *observeCommand) chooseTest(cmd *cobra.Command, args []string) (context.Context, *observedTest, error) {
+	if talk := conversationOf(cmd.Context()); talk != nil {
+		return talk.callerTest(cmd.Context(), cmd.Flags())
+	}
+	test, err := newObservedTest(o.proc, args[1:], o.json())
+	return cmd.Context(), test, err
+}
 
 // callerTest returns the test of "observe URLS -", and a context that is canceled when that test is gone.
 func (c *conversation) callerTest(ctx context.Context, flags *pflag.FlagSet) (context.Context, *observedTest, error) {
