@@ -27,7 +27,7 @@ process_start_time_seconds 1.70000000025e+09
 `) // the test fails without it
 	}))
 	defer member.Close()
-	sample, err := Read(t.Context(), member.URL, nil)
+	sample, err := Read(t.Context(), nil, member.URL, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
