@@ -247,7 +247,11 @@ func (m *machine) recordMembers(s Sighting) {
 	}
 	// A new lineage that has been seen with the other members did not lose its writes by dropping them.
 	mayBeRebuilt := isFirst || m.interrupted && m.current == m.original
-	if survivor := m.current.survivorIn(s); survivor != 0 && mayBeRebuilt {
+	survivor := m.current.survivorIn(s)
+	if earlier := m.original.rebuild; earlier != nil && m.current != m.original && m.current.isAlone(earlier.Survivor, s) {
+		survivor = earlier.Survivor // it has lost writes before any member joined it, which is no restore either
+	}
+	if survivor != 0 && mayBeRebuilt {
 		m.current.rebuild = &Rebuild{Survivor: survivor, Voters: VoterIDs(m.current.members), Position: s.position()}
 	}
 	m.current.members = s.List

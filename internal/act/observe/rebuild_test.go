@@ -106,3 +106,16 @@ func TestQuickRestartOfTheSurvivorIsAnOutage(t *testing.T) {
 	s.expect(2, 0, true)
 	s.expectSurvivor(1)
 }
+
+func TestSurvivorLosesItsOwnWrites(t *testing.T) {
+	s := newSimulation(t, "a")
+	s.loseMajority(time.Second)
+	s.see("a", forcedAt(3, putKept, 1))
+	s.loseMajority(time.Second)
+	s.see("a", forcedAt(4, putLost, 1))
+	s.expect(2, 0, true)
+	s.expectSurvivor(1)
+	if voters := s.state().Rebuild.Voters; len(voters) != 1 {
+		t.Errorf("got the voters %v, want only the survivor", voters)
+	}
+}

@@ -39,9 +39,11 @@ func (f recoveryFacts) continuesSurvivorsLog() bool {
 }
 
 // hasLostQuorum reports whether the interruption before the rebuild was a loss of quorum. If a majority has been up all along, it may still
-// be serving other clients. A frozen or partitioned member only counts as down when it is finally stopped.
+// be serving other clients. A frozen or partitioned member only counts as down when it is finally stopped. A single voter
+// cannot lag, so nothing excuses the loss of its writes.
 func (f recoveryFacts) hasLostQuorum() bool {
 	voters := f.state.Rebuild.Voters
 	up := slices.DeleteFunc(slices.Clone(voters), func(id identity.MemberID) bool { return !slices.Contains(f.stayedUp, id) })
-	return f.state.MajorityWasDown || 2*len(up) <= len(voters)
+	wasDown := f.state.MajorityWasDown || 2*len(up) <= len(voters)
+	return len(voters) > 1 && wasDown
 }

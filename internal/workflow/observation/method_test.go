@@ -50,6 +50,9 @@ func TestRecoveryMethod(t *testing.T) {
 		"loss without a sole survivor":     {func(f *recoveryFacts) { f.state.Rebuild = nil }, recovery.RouteRestore},
 
 		"restart or growth": {func(f *recoveryFacts) { f.state = observe.State{ListChanged: true} }, recovery.RouteRestart},
+		"survivor that was the only voter": {
+			func(f *recoveryFacts) { f.state.Rebuild.Voters = []identity.MemberID{1} }, recovery.RouteRestart,
+		},
 		"survivor that never restarted": {
 			func(f *recoveryFacts) { f.stayedUp = []identity.MemberID{1} }, recovery.RouteRestart,
 		},
