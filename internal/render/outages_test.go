@@ -15,8 +15,8 @@ func TestAnswerListsSeveralOutages(t *testing.T) {
 		want []string
 	}{
 		"one":        {report.RTO{Complete: true, Total: 12 * time.Second, Outages: outages[:1]}, nil},
-		"two":        {report.RTO{Complete: true, Total: 34 * time.Second, Outages: outages}, []string{"2 outages: 12.0s and 14.0s"}},
-		"still down": {report.RTO{AtLeast: time.Minute, Outages: outages[:1]}, []string{"2 outages: 12.0s and one that did not end"}},
+		"two":        {report.RTO{Complete: true, Total: 34 * time.Second, Outages: outages}, []string{"2 outages: 12s and 14s"}},
+		"still down": {report.RTO{AtLeast: time.Minute, Outages: outages[:1]}, []string{"2 outages: 12s and one that did not end"}},
 	} {
 		if got := timeAnswer(report.Report{Kind: report.KindObserve, RTO: c.rto}).More; !slices.Equal(got, c.want) {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)

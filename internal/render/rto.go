@@ -59,6 +59,9 @@ func phaseOf(r report.Report, name string) (report.Phase, bool) {
 
 // longPhases lists the phases of the recovery that took a tenth of a second or more.
 func longPhases(r report.Report) string {
+	if len(r.RTO.Outages) > 1 { // the only phase spans all of them; see outageLines
+		return ""
+	}
 	var phases []string
 	for _, part := range r.RTO.Parts {
 		if part.Name != report.PartAgree && part.Duration >= 100*time.Millisecond {
