@@ -88,3 +88,24 @@ var _ = Describe("fixture.Observe", func() {
 		Entry("that has lost it", "start a b c; put a /mine; stop b c", "the cluster has no quorum"),
 	)
 })
+
+var _ = Describe("observe URLS - --port-forward", Label("nightly"), func() {
+	DescribeTable("asks for Finish in the cleanup", func(ctx SpecContext, remove func(forwardedCluster)) {
+		c := newForwardedCluster(ctx)
+		reader, writer, err := os.Pipe()
+		Expect(err).NotTo(HaveOccurred())
+		DeferCleanup(reader.Close)
+		DeferCleanup(writer.Close)
+		c.user.stdin = reader
+		args := append([]string{serviceURL, "-", "--write-to-it", "--complete-within=1h"}, c.flags...)
+		test := &caller{invocation: c.user.run("observe", args...), input: writer}
+		test.started(ctx)
+		remove(c)
+		test.send("cleanup")
+		Expect(test.next(ctx)).To(And(HaveField("Result", report.NoVerdict), HaveField("Error", ContainSubstring("Call Finish first"))))
+		test.expectExit(ctx, 2)
+	},
+		Entry("if the pods are gone", forwardedCluster.deletePods),
+		Entry("if Kubernetes is gone", func(c forwardedCluster) { c.api.Stop() }),
+	)
+})
