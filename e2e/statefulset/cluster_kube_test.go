@@ -1,6 +1,7 @@
 //go:build kube
 
-// Package statefulset tests the StatefulSet example and deploy/observe.yaml on the current Kubernetes cluster. `make test-kube` runs it.
+// Package statefulset tests the StatefulSet example on the current Kubernetes cluster, with observers inside and outside of it.
+// `make test-kube` runs it.
 package statefulset
 
 import (
@@ -31,19 +32,25 @@ func pods() []string { return []string{"etcd-0", "etcd-1", "etcd-2"} }
 type cluster struct {
 	t          *testing.T
 	kubeconfig string // selects the namespace
+	tlsDir     string // has a subdirectory with the files of each Secret
 }
 
 // startCluster creates the example's StatefulSet and waits until it is ready.
 func startCluster(t *testing.T) cluster {
 	t.Helper()
+	return startClusterIn(t, "etcd-drill-"+strings.ToLower(rand.Text()[:8]))
+}
+
+// startClusterIn is like startCluster, for a namespace that does not exist yet.
+func startClusterIn(t *testing.T, namespace string) cluster {
+	t.Helper()
 	if os.Getenv("ETCD_DRILL_RUNTIME") != "kube" { // kubectl's current context may be a cluster that is not meant for tests
 		needs.Missing(t, "the Kubernetes cluster of make test-kube")
 	}
-	c := cluster{t: t, kubeconfig: filepath.Join(t.TempDir(), "kubeconfig")}
+	c := cluster{t: t, kubeconfig: filepath.Join(t.TempDir(), "kubeconfig"), tlsDir: t.TempDir()}
 	config, err := exec.CommandContext(t.Context(), "kubectl", "config", "view", "--minify", "--flatten").Output()
 	c.check(err)
 	c.check(os.WriteFile(c.kubeconfig, config, 0o600))
-	namespace := "etcd-drill-" + strings.ToLower(rand.Text()[:8])
 	c.kubectl("create", "namespace", namespace)
 	c.kubectl("config", "set-context", "--current", "--namespace", namespace)
 	t.Cleanup(func() {
@@ -88,21 +95,27 @@ func (c cluster) kubectl(args ...string) string {
 // etcdctl runs etcdctl in a pod, against that pod's member.
 func (c cluster) etcdctl(pod string, args ...string) string {
 	c.t.Helper()
-	return c.kubectl(append([]string{
+	return c.kubectl(etcdctlIn(pod, args...)...)
+}
+
+// etcdctlIn returns the arguments with which kubectl runs etcdctl in a pod.
+func etcdctlIn(pod string, args ...string) []string {
+	return append([]string{
 		"exec", pod, "--container=etcd", "--", "etcdctl", "--endpoints=https://" + pod + ".etcd:2379", "--command-timeout=1m",
 		"--dial-timeout=1m", "--cacert=/tls/ca.crt", "--cert=/tls/tls.crt", "--key=/tls/tls.key",
-	}, args...)...)
+	}, args...)
 }
 
 func (c cluster) createSecrets() {
 	authority, err := pki.NewAuthority("test")
 	c.check(err)
-	server, err := authority.Member("etcd", "etcd-client", "etcd-0.etcd", "etcd-1.etcd", "etcd-2.etcd")
+	server, err := authority.Member("etcd", "etcd-client", "etcd-0.etcd", "etcd-1.etcd", "etcd-2.etcd", "etcd-3.etcd", "etcd-4.etcd")
 	c.check(err)
 	client, err := authority.Client("root")
 	c.check(err)
 	for name, pair := range map[string]pki.Pair{"etcd-server-tls": server, "etcd-client-tls": client} {
-		dir := c.t.TempDir()
+		dir := filepath.Join(c.tlsDir, name)
+		c.check(os.Mkdir(dir, 0o700))
 		for file, content := range map[string][]byte{"ca.crt": authority.Certificate(), "tls.crt": pair.Certificate, "tls.key": pair.Key} {
 			c.check(os.WriteFile(filepath.Join(dir, file), content, 0o600))
 		}

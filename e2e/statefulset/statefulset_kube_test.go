@@ -56,8 +56,7 @@ func TestObserveFailsSeparateClusters(t *testing.T) {
 	c := startCluster(t)
 	c.observe()
 	c.etcdctl("etcd-0", "snapshot", "save", backup)
-	c.kubectl("scale", "statefulset/etcd", "--replicas=0")
-	c.kubectl("wait", "--for=delete", "pods", "--selector=app=etcd", "--timeout", waitTimeout.String())
+	c.stopAll()
 
 	// Each pod restores itself as a single-member cluster, into a new volume at the path of the old one.
 	c.patch(`
