@@ -77,7 +77,7 @@ func (c cluster) forceFirstMember() {
 func (c cluster) addMember(ordinal int) {
 	c.t.Helper()
 	name := fmt.Sprint("etcd-", ordinal)
-	c.await("added to cluster", etcdctlIn("etcd-0", "member", "add", name, "--learner", "--peer-urls=https://"+name+".etcd:2380")...)
+	c.await("added", etcdctlIn("etcd-0", "member", "add", name, "--learner", "--peer-urls=https://"+name+".etcd:2380")...)
 	const flag = `{"op": "add", "path": "/spec/template/spec/containers/0/command/-", "value": %q}` // the last of a name counts
 	c.kubectl("patch", "statefulset/etcd", "--type=json", "--patch", fmt.Sprintf(`[`+flag+`, `+flag+`,
 		{"op": "replace", "path": "/spec/updateStrategy", "value": {"type": "OnDelete"}},

@@ -47,10 +47,10 @@ func TestRestoreFromOutside(t *testing.T) {
 }
 
 func TestForcedClusterWithASurvivorThatLags(t *testing.T) {
-	for flag, want := range map[string]report.Result{"--max-lost=100000": report.Passed, "--max-lost=0": report.Failed} {
-		t.Run(flag, func(t *testing.T) {
+	for want, flags := range map[report.Result][]string{report.Passed: nil, report.Failed: {"--max-lost=0"}} {
+		t.Run(string(want), func(t *testing.T) {
 			c := startCluster(t)
-			finish := c.observeFromOutside(flag)
+			finish := c.observeFromOutside(flags...)
 			missed := c.leaveFirstMemberBehind()
 			c.forceFirstMember()
 			c.addMember(1)
