@@ -46,7 +46,7 @@ func (p *portForwardFlags) selected(ctx context.Context, flags *pflag.FlagSet) (
 	if err != nil {
 		return nil, err
 	}
-	return new(forwarder.Config()), forwarder.Close()
+	return new(forwarder.Config()), forwarder.Close() //nolint:contextcheck // it must also clean up after an interruption
 }
 
 // checkingText returns the first progress line of a command that reads a running cluster. forward may be nil.
@@ -87,7 +87,7 @@ func (c *checkCommand) runForwarded(ctx context.Context, s spec.Spec) (err error
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, forwarder.Close()) }()
+	defer func() { err = errors.Join(err, forwarder.Close()) }() //nolint:contextcheck // it must also clean up after an interruption
 	forwarder.KeepPods()
 	c.kube.Context = forwarder.Config().Context // --runtime kube must use the same cluster
 	if !c.quiet {

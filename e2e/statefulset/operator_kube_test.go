@@ -41,8 +41,9 @@ spec:
       initContainers:
         - name: restore
           image: etcd-drill:devel
-          command: [etcdutl, snapshot, restore, ` + backup + `, --data-dir=/data/etcd, "--name=$(POD)", --initial-cluster-token=` + token + `,
-            "--initial-cluster=` + initialCluster(3) + `", "--initial-advertise-peer-urls=https://$(POD).etcd:2380"]
+          command: [etcdutl, snapshot, restore, ` + backup + `, --data-dir=/data/etcd, "--name=$(POD)",
+            --initial-cluster-token=` + token + `, "--initial-cluster=` + initialCluster(3) + `",
+            "--initial-advertise-peer-urls=https://$(POD).etcd:2380"]
           env: [{name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}]
           volumeMounts: [{name: data, mountPath: /data}, {name: backups, mountPath: /backups}]
 `)

@@ -180,7 +180,7 @@ func (m *mirror[T]) watchOnce(ctx context.Context, n *namespace, update func(map
 			Object T
 		}
 		if decoder.Decode(&event) != nil || event.Type == "ERROR" {
-			return nil //nolint:nilerr // the next list shows whether the server is down
+			return nil // the next list shows whether the server is down
 		}
 		if event.Type == "DELETED" {
 			delete(byName, event.Object.name())
@@ -212,7 +212,7 @@ func (n *namespace) heartbeat(ctx context.Context) error {
 	f := n.forwarder
 	_, err := f.client.WithTimeout(requestTimeout).Send(ctx, http.MethodGet, n.path("services")+"?limit=1", "", nil)
 	if err == nil || await.Err(ctx) != nil {
-		return nil
+		return nil //nolint:nilerr // an interrupted request says nothing about the server
 	}
 	return f.fail(f.serverError(n.name, err))
 }
