@@ -31,7 +31,8 @@ func defects() []defect {
 		{code: "default-token", steps: restoreTwice, disaster: "second-restore", kind: verdict.StaleID},
 		{code: "fixed-bump", steps: "backup: a; restore: a; writes: 20; restore: a", disaster: "second-restore", kind: verdict.Rewound},
 		{code: "no-leases", steps: restoreOnce, disaster: "all-wiped", kind: verdict.LostLeases, endsScenario: true},
-		{code: "unflushed", steps: "writes: pause; backup: a; restore: a", disaster: "one-member", kind: verdict.Phantom, endsScenario: true},
+		// A runbook's test has no restored files, so it cannot tell this key from a smoke test's.
+		{code: "unflushed", steps: "writes: pause; backup: a; restore: a", kind: verdict.Phantom, endsScenario: true},
 	}
 }
 
@@ -56,7 +57,7 @@ func testDefect(t *testing.T, seed uint64) {
 		form = "command"
 	}
 	spec := smallSpec(t, 2+random.IntN(2))
-	if d.disaster == "one-member" { // its code runs a member, which needs quorum
+	if d.code == "unflushed" { // its code runs a member, which needs quorum
 		spec.Members = 1
 	}
 	spec.Keys += random.IntN(200)
