@@ -51,13 +51,13 @@ func TestEveryKindHasALabel(t *testing.T) {
 }
 
 func TestEveryWaiverIsDescribed(t *testing.T) {
-	_, section, _ := strings.Cut(readFile(t, "../../docs/developers/checks.md"), "\n## Waivers\n")
+	_, section, _ := strings.Cut(readFile(t, "../../docs/checks.md"), "\n## Waivers\n")
 	for _, waiver := range constantsOf(t, "Waiver") {
 		if Waiver(waiver).Text() == "" && Waiver(waiver) != NoSubjects {
 			t.Errorf("the waiver %q has no text, so it waives nothing", waiver)
 		}
 		if !regexp.MustCompile("(?m)^\\|[^|]*`" + waiver + "`").MatchString(section) {
-			t.Errorf("docs/developers/checks.md has no row for the waiver %q", waiver)
+			t.Errorf("docs/checks.md has no row for the waiver %q", waiver)
 		}
 	}
 }
