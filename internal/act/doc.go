@@ -3,7 +3,7 @@
 //   - admin compacts, defragments, and manages alarms and users.
 //   - reconfigure changes the members, alarms, users and version before a disaster.
 //   - request sends a scenario's single requests, and compares the members afterward.
-//   - backuptool runs the build's snapshot save and snapshot status.
+//   - backuptool runs the build's snapshot save, status and restore, and tests their promises.
 //   - mistake observes members that were started on the wrong data, and corrupts copies of backups.
 //   - ownrecovery runs the user's backup and restore code.
 //   - interrupt kills a restore or a member at a file operation.

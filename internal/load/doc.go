@@ -3,5 +3,5 @@
 //
 // The package does not know about faults or about how much data loss is expected.
 //
-// The subpackage loadtest runs an etcd for tests. Both may import harness, verify and the groups next to or below those.
+// The subpackage loadtest runs an etcd for tests. Both may import harness and the groups next to or below it, except verify.
 package load

@@ -4,8 +4,8 @@
 // It sends requests only to the URLs that the user gave, which may be load balancers or proxies. It only puts, deletes and reads keys under
 // its own prefix, and uses its own leases, so other clients can keep using the cluster.
 //
-// All decisions are made by a state machine (machine.go). It is fed by the workload (workload.go), by one probe per URL (probe.go) and by
-// one idle connection per member (monitor.go).
+// All decisions are made by a state machine (machine.go), which performs no I/O. It is fed by the workload (workload.go), by one probe per
+// URL (probe.go) and by one idle connection per member (monitor.go).
 package observe
 
 import (

@@ -3,6 +3,18 @@
 // It chooses the database that the WALs continue farthest, has a temporary etcd apply their entries, checks the result against the other
 // databases, and saves it as an ordinary snapshot. If no intact database will do, it looks for one in the pages of the corrupt ones.
 // It only reads its inputs.
+//
+// Package wal is the only reader of WALs, and package memberfiles combines a WAL with its member's databases. A replay has these steps:
+//
+//  1. choose selects the base without I/O. Every other intact database that the replay passes is a witness.
+//  2. settle audits a base that has no checksum, and turns to package salvage if no intact base reaches the end of the WAL.
+//  3. chain.go chains the entries that follow the base.
+//  4. etcdutl restores the base as one of two members, and follower.go plays the other: it sends the entries as a Raft leader would, and
+//     reads the progress from the metrics. Unlike a WAL written for that member, this needs no restart to limit the memory or to stop at a
+//     revision. cluster.go applies the entries that change the members or the cluster version, so that the temporary member never learns
+//     the real addresses.
+//  5. At each witness's index, the replay notes its own revision. It compares the live keys before a compaction can remove them
+//     (witness.go).
 package replay
 
 import (

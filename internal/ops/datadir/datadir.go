@@ -16,6 +16,10 @@
 // The journal, the staged data and the replaced data are stored in the subdirectory etcd-drill of the data directory. A separate WAL
 // directory has such a subdirectory for the staged WAL. Data is therefore moved by renaming, even if these directories are mount points.
 // Only a replaced WAL that is on a different file system is copied.
+//
+// Commit swaps the old and the new member directory atomically if both are complete and contain the WAL, and the file system supports it.
+// Otherwise it moves the files one at a time, while two guard files prevent etcd from starting (guarded.go). In both cases, it holds etcd's
+// own file locks until it has finished.
 package datadir
 
 import (

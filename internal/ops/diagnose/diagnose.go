@@ -2,6 +2,11 @@
 //
 // Run collects Facts, and changes nothing. Decide turns them into a Diagnosis without any I/O, in four stages: it assigns a State to each
 // member, derives the Condition from those states, writes the advice for that condition, and passes the advice through the safety rules.
+//
+// Package probe identifies the running members and proves quorum, and Run adds the facts about this host. Each proposed step declares its
+// effect, which rules.go checks against the rules in docs/diagnose.md#safety-rules. A script's first command runs diagnose again and looks
+// for the script in the result, so the rules are not repeated in shell. Only lineage.go decides whether the cluster has a member's keys.
+// The commands that stop, start and reconfigure etcd come from package node. A game day chooses its solution with the same [ConditionOf].
 package diagnose
 
 import (
