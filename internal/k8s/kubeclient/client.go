@@ -1,5 +1,15 @@
 // Package kubeclient sends requests to a Kubernetes API server. Like kubectl, it uses client-go to find the server and the
 // credentials.
+//
+// client-go reads kubeconfigs, builds transports, and runs credential plugins and the OIDC provider. The requests are plain JSON:
+//
+//   - The Kubernetes runtime creates objects with fieldValidation=Strict, so the API server validates the fields of a pod template.
+//   - Exec uses WebSockets, which all supported Kubernetes releases provide. It has its own transport, because client-go closes all of its
+//     connections when a client certificate is renewed.
+//   - Requests to the user's cluster follow kubectl's retry rules. Throttled requests to etcd-drill's own kube-apiserver are retried every
+//     100 ms for 5 seconds, because honoring Retry-After would distort the measured times.
+//   - client-go cannot cancel a credential plugin. A request stops waiting when its context is done, and closing the client stops the
+//     plugin.
 package kubeclient
 
 import (
