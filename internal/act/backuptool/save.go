@@ -1,5 +1,29 @@
 // Package backuptool runs the backup commands of the etcd build under test: snapshot save, status and restore. It also gives
 // them the input that a successful recovery never does.
+//
+// The tools' promises come from their flags, and from client/v3/snapshot, etcdutl/snapshot and server/etcdserver/bootstrap.go in etcd 3.7.
+// A trial tests one promise in a temporary directory, and the step backup-tools runs all trials. trial_save.go, trial_status.go and
+// trial_restore.go list them, along with the promises that are tested elsewhere or not at all. For the requirements, and for what the tools
+// do not promise, see docs/checks.md#trials-of-the-tools.
+//
+// # Promises of --force-new-cluster
+//
+// This flag has no trials. Files of the built-in suite test its promises:
+//
+//   - The member keeps its IDs and its committed data, even after a kill and at later restarts (changed-and-forced.yaml).
+//   - It removes the voters and learners that its WAL lists (changed-and-forced.yaml).
+//   - It removes those that only its Raft snapshot lists (seed-and-force.yaml). deploy/known-findings.yaml has the releases that keep a
+//     learner.
+//   - It works after the first WAL file has been purged (wal.yaml).
+//   - New members can join, and an old member is rejected (every forced cluster).
+//
+// Nothing tests that it discards uncommitted entries. Their writes have an unknown outcome, so either result is correct for a client.
+//
+// # Adding a trial
+//
+// Add the promise to one of the lists, and a script that breaks it to drill/drilltest/trials_test.go. If no script can break it, inject a
+// defect in e2e/defects_builtin_soak_test.go. If a release breaks it, add that release to trialHasKnownBug in internal/verify/contract.go,
+// which turns the failure into a warning.
 package backuptool
 
 import (

@@ -62,7 +62,7 @@ func (s *snapshotServer) Snapshot(_ *pb.SnapshotRequest, stream pb.Maintenance_S
 }
 
 // withServer makes etcdctl connect to a snapshotServer on loopback while use runs. The server has no authentication, which is safe because
-// the snapshot has only the data of a test.
+// the snapshot has only the data of a test. A tool in a container cannot reach it.
 func (t *trial) withServer(ctx context.Context, end streamEnd, use func(url string)) {
 	if _, isLocal := t.Member.Local(); !isLocal {
 		t.must(harness.Unsupported("the trial needs local processes"))
