@@ -11,7 +11,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verdict"
 )
 
-// These defects break promises of docs/developers/backup-tools.md, or the fencing of a restored cluster.
+// These defects break promises that package backuptool lists, or the fencing of a restored cluster.
 var _ = DescribeTable("an etcd with a defect in its recovery code fails a built-in file", Label("soak", "defects"),
 	func(ctx SpecContext, name, file, earlierBuilds string, want wantFinding) {
 		u := processUser()
