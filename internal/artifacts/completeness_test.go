@@ -11,7 +11,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/report"
 )
 
-// Release 0.8.0 stored no inventory of its report, so only the rest of a run can show that something is missing.
+// A run in format 6 has no inventory of its report, so only the rest of the run can show that something is missing.
 func TestReleasedRunsDoNotPassWithoutAPart(t *testing.T) {
 	released := extract(t, "f6d0a690")
 	withoutTargets := func(r *report.Report) { r.Targets = nil }

@@ -25,7 +25,7 @@ func releasedResults() map[string]map[string]report.Result {
 	return results
 }
 
-// resultsBeforeScenarios covers the releases up to 0.7.0.
+// resultsBeforeScenarios covers the evidence formats up to 5.
 func resultsBeforeScenarios() map[string]map[string]report.Result {
 	return map[string]map[string]report.Result{
 		"0efc070": {
@@ -63,7 +63,7 @@ func resultsBeforeScenarios() map[string]map[string]report.Result {
 	}
 }
 
-// resultsSinceScenarios covers the releases from 0.8.0 on.
+// resultsSinceScenarios covers the evidence formats from 6 on.
 func resultsSinceScenarios() map[string]map[string]report.Result {
 	return map[string]map[string]report.Result{
 		"f6d0a690": {

@@ -68,7 +68,7 @@ func TestOldImagesOfOtherJobsArePruned(t *testing.T) {
 	r, removed := runtimeWithImages(t, []listedImage{
 		{tag: "etcd-drill/etcd:old", days: 8},
 		{tag: "localhost/etcd-drill/program:podman", days: 8},
-		{tag: "etcd-drill/etcd:3.7.3", days: 90}, // from release 0.1.0
+		{tag: "etcd-drill/etcd:3.7.3", days: 90}, // an earlier form of the tag
 		{tag: "etcd-drill/etcd:recent", days: 6},
 		{tag: "etcd-drill/etcd:container", days: 8, hasContainer: true},
 		{tag: "etcd-drill/etcd:used-today", days: 8},

@@ -3,7 +3,7 @@
 //
 // A snapshot is saved to Dir.Partial, and gets its final name only after it has been verified. Each file has a record in a hidden
 // subdirectory. A file is deleted only if its record still describes it, so nothing that a user or another tool has written is touched.
-// Release 0.6.0 wrote no records for unverified snapshots, so those are never deleted either.
+// An unverified snapshot without a record is never deleted either.
 package backupdir
 
 import (

@@ -157,7 +157,7 @@ func (list records) isDeletable(r record) bool {
 	if r.KeysAfter == nil {
 		return true
 	}
-	if r.Unleased == nil { // release 0.6.0 promised to keep it
+	if r.Unleased == nil { // a record without this count was written with the promise to keep the backup
 		return false
 	}
 	lost := func(r record) int64 { return r.lastingKeys() - *r.KeysAfter }

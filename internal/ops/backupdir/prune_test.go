@@ -35,7 +35,7 @@ func TestBackupsBeforeDrops(t *testing.T) {
 	for name, c := range map[string]struct {
 		keys     []int64
 		leased   []int64 // the keys that have a lease, among those above
-		released int     // the number of backups that release 0.6.0 has written
+		released int     // the number of backups whose records lack Unleased
 		want     string
 	}{
 		"a lock comes and goes":         {keys: []int64{9, 8, 9, 8, 9}, leased: []int64{1, 0, 1, 0, 1}, want: "4"},
@@ -64,7 +64,7 @@ func TestBackupsBeforeDrops(t *testing.T) {
 }
 
 func TestUnverifiedSnapshots(t *testing.T) {
-	// Each letter is a job: Verified, Failed, No verdict, no verdict for an Other cluster, or killed in Release 0.6.0.
+	// Each letter is a job: Verified, Failed, No verdict, no verdict for an Other cluster, or killed without a Record of its source.
 	for jobs, want := range map[string]string{
 		"NNNN":       "3",
 		"NFFFN":      "1 4",

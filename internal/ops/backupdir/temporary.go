@@ -24,7 +24,7 @@ const (
 	sourceSuffix = ".source" // the arguments of Expect
 	recordSuffix = ".record" // a record that is being written
 
-	// releasedJob takes the place of the job's name in the files of releases up to 0.7.0.
+	// releasedJob takes the place of the job's name in the files of earlier binaries, whose jobs have no names.
 	releasedJob = "snapshot"
 	// claimSuffix follows the name under which a job is about to store a file.
 	claimSuffix = ".claim"

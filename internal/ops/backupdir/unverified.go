@@ -45,7 +45,7 @@ func (d *Dir) salvage(job string, failed bool) (string, error) {
 	text, err := bounded.ReadFile(d.statePath(job+sourceSuffix), bounded.Text)
 	isKnown := err == nil && json.Unmarshal(text, &r) == nil
 	r.Time = info.ModTime()
-	if !isKnown { // release 0.6.0 saved it, and promised to keep it
+	if !isKnown { // a snapshot whose source is unknown gets no record, so it is never deleted
 		return d.store(partial, r)
 	}
 	earlier, err := d.records(unverified)

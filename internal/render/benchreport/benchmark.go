@@ -23,7 +23,7 @@ type Benchmark struct {
 	Elapsed       time.Duration     `json:"elapsedNanoseconds"`
 	Machine       Machine           `json:"machine"`
 	// Backups lists the user's backups as they were specified; empty if the backups were generated. Backup is the first of them, and the
-	// only one of these fields that release 0.8.0 has.
+	// only one of these fields that a benchmark without Format has.
 	Backup  string   `json:"backup,omitempty"`
 	Backups []string `json:"backups,omitempty"`
 	// Builds lists the etcd builds. The others are compared with the first.
@@ -43,7 +43,7 @@ type Benchmark struct {
 	Evidence string `json:"evidence,omitempty"`
 	// Warnings are those from the verification of the user's backup.
 	Warnings []string `json:"warnings,omitempty"`
-	// Format is the evidence format, and Inventory measures each field as it was stored. Release 0.8.0 has neither.
+	// Format is the evidence format, and Inventory measures each field as it was stored. The earliest benchmarks have neither.
 	Format    int            `json:"format,omitempty"`
 	Inventory map[string]int `json:"inventory,omitempty"`
 }
@@ -84,14 +84,14 @@ type Limits struct {
 type Configuration struct {
 	// Name is the name in the Go benchmark format, without "BenchmarkRestore/".
 	Name       string `json:"name"`
-	Backup     string `json:"backup,omitempty"`     // the unique name of the user's backup; empty in release 0.8.0
+	Backup     string `json:"backup,omitempty"`     // the unique name of the user's backup; empty without Benchmark.Format
 	Size       string `json:"size,omitempty"`       // the requested size of a generated backup, for example "16MiB"
 	ValueBytes int    `json:"valueBytes,omitempty"` // 0 for the user's backup
 	Members    int    `json:"members"`
 	Build      int    `json:"build"`     // index in Benchmark.Builds
 	SizeBytes  int64  `json:"sizeBytes"` // of the extracted database
 	Keys       int64  `json:"keys"`
-	// Reclaimable is nil for a generated backup, and in the benchmarks of release 0.8.0.
+	// Reclaimable is nil for a generated backup, and in a benchmark without Format.
 	Reclaimable *Reclaimable `json:"reclaimable,omitempty"`
 	// Verification is the result of comparing the restored members with the backup; empty if it did not run.
 	Verification report.Result `json:"verification,omitempty"`
