@@ -3,7 +3,6 @@
 package e2e
 
 import (
-	"fmt"
 	"os"
 	"slices"
 	"strings"
@@ -31,7 +30,6 @@ var _ = Describe("rehearse --interrupt on an etcd with a defect", Label("soak", 
 		again := u.run(words[1], words[2:]...)
 		again.expectExit(ctx, 1)
 		Expect(again.report().Verdict.Findings).To(ContainElement(HaveField("Kind", verdict.Phantom)))
-		AddReportEntry(defectEntry, fmt.Sprintf("| `defrag-reuses-temp` | `%s` |\n", verdict.Phantom))
 	})
 
 	DescribeTable("fails at one point",
@@ -41,7 +39,6 @@ var _ = Describe("rehearse --interrupt on an etcd with a defect", Label("soak", 
 			p := u.run("rehearse", "--interrupt", operation, "--interrupt-at", point, "--etcd", etcdWithDefects(ctx))
 			p.expectExit(ctx, 1)
 			Expect(p.report().Verdict.Findings).To(ContainElement(findingOf(name, want)))
-			AddReportEntry(defectEntry, fmt.Sprintf("| `%s` | `%s` |\n", name, want.kind))
 		},
 		Entry("if the hard state is saved before its snapshot", "state-before-snapshot", "raft-snapshot", "sync:member/snap/*.snap",
 			wantFinding{verdict.Ended, "out of range"}),

@@ -3,8 +3,6 @@
 package e2e
 
 import (
-	"fmt"
-
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
@@ -19,7 +17,6 @@ var _ = DescribeTable("an etcd with a defect in its recovery code fails a built-
 		p := u.run("rehearse", "--scenario", "builtin/"+file, "--etcd", earlierBuilds+etcdWithDefects(ctx))
 		p.expectExit(ctx, 1)
 		Expect(p.report().Verdict.Findings).To(ContainElement(findingOf(name, want)))
-		AddReportEntry(defectEntry, fmt.Sprintf("| `%s` | `%s` |\n", name, want.kind))
 	},
 	Entry("an abandoned download", "abandoned-snapshot", "restore.yaml", "", wantFinding{verdict.BadTool, "abandoned"}),
 	Entry("a snapshot that any user may save", "snapshot-permitted", "users.yaml", "", wantFinding{verdict.Unprotected, "snapshot request"}),

@@ -3,7 +3,6 @@
 package e2e
 
 import (
-	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -49,7 +48,6 @@ var _ = Describe("an etcd that deadlocks", Label("soak", "defects"), func() {
 		const blocked = `(?s)members/m2-g2/goroutines.txt.*m2-g2: 1 goroutine blocked on a lock.* in backend.\(\*batchTx\).lock`
 		Expect(report.Verdict.Findings).To(ConsistOf(findingOf("apply-deadlock", wantFinding{verdict.Dead, blocked})))
 		Expect(must(drill.Judge(report.Folder)).Findings).To(Equal(report.Verdict.Findings))
-		AddReportEntry(defectEntry, "| `apply-deadlock` | `dead` |\n")
 	})
 })
 
@@ -69,6 +67,5 @@ var _ = Describe("an etcd with a defect in an optional feature", Label("soak", "
 		p := u.run("rehearse", append(flags, "--profile", "hash-checks")...)
 		p.expectExit(ctx, 1)
 		Expect(p.report().Verdict.Findings).To(ContainElement(findingOf(name, want)))
-		AddReportEntry(defectEntry, fmt.Sprintf("| `%s` | `%s` |\n", name, want.kind))
 	})
 })

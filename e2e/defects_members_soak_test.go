@@ -3,7 +3,6 @@
 package e2e
 
 import (
-	"fmt"
 	"os"
 	"strings"
 
@@ -21,7 +20,6 @@ var _ = Describe("an etcd with a defect in its recovery", Label("soak", "defects
 			p := u.run("rehearse", append(strings.Fields("--keys 300 --workers 8 "+flags), "--etcd", etcdWithDefects(ctx))...)
 			p.expectExit(ctx, 1)
 			Expect(p.report().Verdict.Findings).To(ContainElement(findingOf(name, want)))
-			AddReportEntry(defectEntry, fmt.Sprintf("| `%s` | `%s` |\n", name, want.kind))
 		},
 		Entry("if members other than the first reject their tokens", "tokens-off-after-snapshot", "--auth --recovery seed",
 			wantFinding{verdict.Denied, "m[23] rejects the token"}),

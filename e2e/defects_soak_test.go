@@ -4,15 +4,12 @@ package e2e
 
 import (
 	"context"
-	"fmt"
 	"maps"
-	"os"
 	"slices"
 	"strings"
 	"time"
 
 	. "github.com/onsi/ginkgo/v2"
-	"github.com/onsi/ginkgo/v2/types"
 	. "github.com/onsi/gomega"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
@@ -48,6 +45,14 @@ func findingOf(defect string, want wantFinding) OmegaMatcher {
 
 // A drill must detect every defect that a client could observe. Each entry runs one drill on an etcd with the listed defects from
 // testdata/defects.patch. Defects that do not mask each other share a drill.
+//
+// No spec tests the following defects, because they depend on timing or need a long workload:
+//
+//	read-local             rehearse finds rewound
+//	lease-keeps-key        rehearse finds lease-kept
+//	compaction-takes-more  rehearse finds ended, but not in every run
+//	defrag-loses-leases    rehearse --load heavy --lose all --recovery restart finds missing or diverged
+//	snapshot-lacks-newest  rehearse --recovery snapshot-before finds outdated, but not in every run
 var _ = Describe("an etcd with defects", Label("soak", "defects"), func() {
 	DescribeTable("fails the drill with a finding for each defect",
 		func(ctx SpecContext, change func(*drill.Spec), defects map[string]wantFinding) {
@@ -56,7 +61,6 @@ var _ = Describe("an etcd with defects", Label("soak", "defects"), func() {
 			Expect(report.Verdict.Outcome).To(Equal(verdict.Damaged), "%+v", report.Verdict.Claims)
 			for name, want := range defects {
 				Expect(report.Verdict.Findings).To(ContainElement(findingOf(name, want)), name)
-				AddReportEntry(defectEntry, fmt.Sprintf("| `%s` | `%s` |\n", name, want.kind))
 			}
 		},
 		defectEntries(), requestDefects(), responseDefects(), stateDefects(), upstreamDefects(),
@@ -79,7 +83,6 @@ var _ = Describe("an etcd with defects", Label("soak", "defects"), func() {
 			Expect(p.report().Verdict.Findings).To(ContainElement(And(
 				HaveField("Kind", want.kind), HaveField("Text", MatchRegexp(want.text)),
 			)))
-			AddReportEntry(defectEntry, fmt.Sprintf("| `%s` | `%s` |\n", name, want.kind))
 		},
 		Entry("alarms", "restore-loses-alarm", wantFinding{verdict.Missing, "alarm"}),
 		Entry("users", "restore-loses-authUsers", wantFinding{verdict.Missing, "root"}),
@@ -212,44 +215,4 @@ func drillWithDefects(ctx context.Context, change func(*drill.Spec), defects []s
 		seen[f.Kind] = true
 	}
 	return report
-}
-
-// defectEntry names the report entries that form the defect table in docs/developers/track-record.md.
-const defectEntry = "defect"
-
-// If all defects were detected, update the table in the documentation.
-var _ = ReportAfterSuite("defects", func(report Report) {
-	var rows []string
-	for _, spec := range report.SpecReports {
-		if !slices.Contains(spec.Labels(), "defects") {
-			continue
-		}
-		if spec.State != types.SpecStatePassed {
-			return
-		}
-		for _, entry := range spec.ReportEntries {
-			if entry.Name == defectEntry {
-				rows = append(rows, entry.StringRepresentation())
-			}
-		}
-	}
-	if len(rows) > 0 && GinkgoLabelFilter() == "defects" && os.Getenv(envEtcd) == "" {
-		slices.Sort(rows)
-		Expect(replaceTable("../docs/developers/track-record.md", "| Defect |", rows)).To(Succeed())
-	}
-})
-
-// replaceTable replaces the rows of the Markdown table whose header starts with head.
-func replaceTable(page, head string, rows []string) error {
-	text, err := os.ReadFile(page)
-	if err != nil {
-		return err
-	}
-	before, rest, found := strings.Cut(string(text), "\n"+head)
-	lines := strings.SplitAfter(rest, "\n")
-	end := slices.IndexFunc(lines, func(line string) bool { return line == "\n" })
-	if !found || end < 2 {
-		return fmt.Errorf("%s has no table that begins with %q, or nothing after it", page, head)
-	}
-	return os.WriteFile(page, []byte(before+"\n"+head+lines[0]+lines[1]+strings.Join(rows, "")+strings.Join(lines[end:], "")), 0o644)
 }

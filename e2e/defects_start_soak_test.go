@@ -3,8 +3,6 @@
 package e2e
 
 import (
-	"fmt"
-
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
@@ -18,7 +16,6 @@ var _ = Describe("an etcd with a defect that needs a torn WAL or many keys at a 
 		p := u.run("rehearse", "--scenario", "builtin/torn-wal.yaml", "--etcd", etcdWithDefects(ctx))
 		p.expectExit(ctx, 1)
 		Expect(p.report().Verdict.Findings).To(ContainElement(findingOf(name, want)))
-		AddReportEntry(defectEntry, fmt.Sprintf("| `%s` | `%s` |\n", name, want.kind))
 	},
 		Entry("a WAL repair that fails", "repair-fails", wantFinding{verdict.Ended, "failed to repair WAL"}),
 		Entry("an index that is rebuilt only in part", "index-first-chunk", wantFinding{verdict.Rewound, ""}),

@@ -11,8 +11,20 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// upstreamDefects returns the defects that re-create bugs from etcd's changelog, or that only a misbehaving client can observe. The
-// track record lists the upstream fixes.
+// upstreamDefects returns the defects that re-create bugs from etcd's changelog, or that only a misbehaving client can observe.
+//
+// These defects, here and in other files, each revert an upstream fix:
+//
+//	etcd#11613  defrag-reuses-temp
+//	etcd#11888  state-before-snapshot
+//	etcd#12288  force-learner-panic
+//	etcd#13172  tokens-off-after-snapshot
+//	etcd#17425  old-leader-revokes
+//	etcd#17566  progress-stuck
+//	etcd#18842  failed-defrag
+//	etcd#20051  replayed-promotion
+//	etcd#20071  force-from-old-commit
+//	etcd#21432  txn-get-unchecked
 func upstreamDefects() []TableEntry {
 	return []TableEntry{
 		Entry("a stalled leader", hangLeader, map[string]wantFinding{"old-leader-revokes": {verdict.LeaseEarly, "revoked"}}),

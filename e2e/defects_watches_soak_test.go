@@ -3,8 +3,6 @@
 package e2e
 
 import (
-	"fmt"
-
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
@@ -20,6 +18,5 @@ var _ = Describe("an etcd with a defect that needs an open watch during a Raft s
 		p := u.run("rehearse", "--scenario", "builtin/old-members.yaml", "--profile", "default", "--etcd", etcdWithDefects(ctx))
 		p.expectExit(ctx, 1)
 		Expect(p.report().Verdict.Findings).To(ContainElement(findingOf(name, want)))
-		AddReportEntry(defectEntry, fmt.Sprintf("| `%s` | `%s` |\n", name, want.kind))
 	})
 })

@@ -6,7 +6,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -50,65 +49,52 @@ type knownBug struct {
 	Keys, ValueBytes, Workers int
 }
 
-// The names of the report entries that form the table in docs/developers/track-record.md.
-const (
-	foundEntry = "track record: found" // all columns of a bug's row except the last
-	fixedEntry = "track record: fixed" // the last column; missing while the bug is open
-)
+// recordEntry names the report entries that form the first table in docs/developers/track-record.md. Each is the row of one bug.
+const recordEntry = "track record"
 
-// recordRow holds the report entries of one bug, by name.
-type recordRow map[string]string
+// record adds the row of a bug that has been reproduced. The issue has the form REPOSITORY#NUMBER.
+func record(issue, title, broken string, finding drill.FindingKind) {
+	repository, number, _ := strings.Cut(issue, "#")
+	link := fmt.Sprintf("[%s](https://github.com/etcd-io/%s/issues/%s)", issue, repository, number)
+	AddReportEntry(recordEntry, fmt.Sprintf("| %s | %s | %s | `%s` |\n", link, title, broken, finding))
+}
 
 // If the specs of all bugs ran and passed, update the table in the documentation.
 var _ = ReportAfterSuite("track record", func(report Report) {
-	rows := map[string]recordRow{}
+	var rows []string
 	for _, spec := range report.SpecReports {
 		if !slices.Contains(spec.Labels(), "track-record") {
 			continue
 		}
-		for _, entry := range spec.ReportEntries {
-			if entry.Name != foundEntry && entry.Name != fixedEntry {
-				continue
-			}
-			issue := spec.ContainerHierarchyTexts[0]
-			if rows[issue] == nil {
-				rows[issue] = recordRow{}
-			}
-			rows[issue][entry.Name] = entry.StringRepresentation()
-		}
 		if spec.State != types.SpecStatePassed {
 			return
+		}
+		for _, entry := range spec.ReportEntries {
+			if entry.Name == recordEntry {
+				rows = append(rows, entry.StringRepresentation())
+			}
 		}
 	}
 	if len(rows) == 0 || os.Getenv("ETCD_DRILL_ETCD") != "" {
 		return
 	}
-	Expect(writeRecord("../docs/developers/track-record.md", rows)).To(Succeed())
+	slices.Sort(rows)
+	Expect(replaceFirstTable("../docs/developers/track-record.md", rows)).To(Succeed())
 })
 
-// writeRecord replaces the rows of the first table on the page. Every line on the page that starts with "| [" counts as an old row.
-func writeRecord(page string, rows map[string]recordRow) error {
+// replaceFirstTable replaces the rows of the first Markdown table on a page.
+func replaceFirstTable(page string, rows []string) error {
 	text, err := os.ReadFile(page)
 	if err != nil {
 		return err
 	}
-	var lines []string
-	written := false
-	for line := range strings.Lines(string(text)) {
-		if !strings.HasPrefix(line, "| [") {
-			lines = append(lines, line)
-		}
-		if written || !strings.HasPrefix(line, "|---") {
-			continue
-		}
-		written = true
-		for _, issue := range slices.Sorted(maps.Keys(rows)) {
-			repository, number, _ := strings.Cut(issue, "#")
-			lines = append(lines, fmt.Sprintf("| [%s](https://github.com/etcd-io/%s/issues/%s) | %s | %s |\n",
-				issue, repository, number, rows[issue][foundEntry], cmp.Or(rows[issue][fixedEntry], "none yet")))
-		}
+	const endOfHeader = "---|\n"
+	before, rest, _ := strings.Cut(string(text), endOfHeader)
+	_, after, found := strings.Cut(rest, "\n\n")
+	if !found {
+		return fmt.Errorf("%s has no table, or nothing after it", page)
 	}
-	return os.WriteFile(page, []byte(strings.Join(lines, "")), 0o644)
+	return os.WriteFile(page, []byte(before+endOfHeader+strings.Join(rows, "")+"\n"+after), 0o644)
 }
 
 // fixedRuns is the number of attempts on a release without the bug.
@@ -126,7 +112,7 @@ func (b knownBug) reproducedBy(reproduce func(t *trial)) bool {
 				for run := range max(b.Tries, 1) {
 					found = b.try(ctx, run, reproduce)
 					if slices.ContainsFunc(found, b.isExpected) {
-						AddReportEntry(foundEntry, fmt.Sprintf("%s | %s | `%s` in run %d", b.Title, b.Broken, b.Finding, run+1))
+						record(b.Issue, b.Title, b.Broken, b.Finding)
 						return
 					}
 				}
@@ -150,7 +136,6 @@ func (b knownBug) reproducedBy(reproduce func(t *trial)) bool {
 			for run := range runs {
 				Expect(b.try(ctx, run, reproduce)).To(BeEmpty())
 			}
-			AddReportEntry(fixedEntry, fmt.Sprintf("%s, %d runs", fixed, runs))
 		})
 	})
 }

@@ -3,7 +3,6 @@
 package scenarios_test
 
 import (
-	"fmt"
 	"os"
 	"strings"
 
@@ -71,14 +70,13 @@ func (b knownUpgradeBug) declare() bool {
 			verdict := b.try(ctx, b.Broken...)
 			Expect(verdict.Findings).To(ContainElement(HaveField("Kind", b.Finding)))
 			Expect(verdict.Explanation).To(HaveField("Text", ContainSubstring(b.Issue)))
-			AddReportEntry(foundEntry, fmt.Sprintf("%s | %s | `%s` in run 1", b.Title, broken, b.Finding))
+			record(b.Issue, b.Title, broken, b.Finding)
 		})
 		fixed, labels := describePath(b.Fixed)
 		It("is not found on etcd "+fixed, labels, func(ctx SpecContext) {
 			for range fixedUpgrades {
 				Expect(b.try(ctx, b.Fixed...)).To(BeIntact())
 			}
-			AddReportEntry(fixedEntry, fmt.Sprintf("%s, %d runs", fixed, fixedUpgrades))
 		})
 	})
 }
