@@ -11,7 +11,7 @@ import (
 )
 
 // Every database is corrupt, and the last snapshot is old. The members' WALs still have the writes that came after it.
-var _ = Describe("WALs replayed", Label("etcd", "disaster:databases-damaged", "via:replay", "size:3"), func() {
+var _ = Describe("WALs replayed", Label("etcd", "disaster:databases-damaged", "via:replay", "size:3", "issue:etcd#9214"), func() {
 	It("no acknowledged write is lost after a power loss", func(ctx SpecContext) {
 		etcd := startWorkload(ctx, drill.Spec{Members: 3, Fault: "lose-power"})
 		etcd.Do("backup: nightly")
