@@ -29,8 +29,7 @@ func defaultRehearsals(program, dir string) *exec.Cmd {
 	return exec.Command(program, "rehearse", "--seed", "1", "--keep", "none", "--out", filepath.Join(dir, "drill"))
 }
 
-// firstSpec returns the command that runs the first spec of scenarios/00_lost_majority_test.go. Its run directory is an artifact or,
-// with an old baseline, in $TMPDIR.
+// firstSpec returns the command that runs the first spec of scenarios/00_lost_majority_test.go.
 func firstSpec(program, dir string) *exec.Cmd {
 	cmd := exec.Command(filepath.Join(filepath.Dir(program), suiteBinary), "-test.run=^TestScenarios$", "-ginkgo.seed=1",
 		"-test.artifacts", "-test.outputdir="+dir,

@@ -1,5 +1,5 @@
-// Package scenario_test compares the duration of a scenario with that of the same rehearsal, or whole runs with those of an earlier build.
-// Run it with "make bench-scenario", which builds the binaries.
+// Package scenario_test times whole runs against a manual recovery, an equivalent command or an earlier build. Run it with "make
+// bench-drill" or "make bench-scenario", which build the binaries.
 package scenario_test
 
 import (
