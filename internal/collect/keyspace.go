@@ -144,7 +144,7 @@ func (r *memberReader) storePage(page keyPage) error {
 	if page.err != nil {
 		return fmt.Errorf("read next page after %d keys: %w", r.result.Keys, page.err)
 	}
-	if err := r.recordOrCheckIDs(page.header); err != nil {
+	if err := r.checkIDs(page.header); err != nil {
 		return err
 	}
 	for _, kv := range page.keys {

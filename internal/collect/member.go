@@ -31,8 +31,7 @@ type ReadSpec struct {
 	// History is called for every record from Compacted+1 to Revision, including tombstones, ordered by Rev and then Sub. If it is nil, the
 	// history is not read. If it returns an error, ReadBack stops and returns that error, wrapped.
 	//
-	// Only read the history of small databases: for every 1,000 revisions that it sends, etcd reads the entire remaining history
-	// (server/storage/mvcc/watchable_store.go, syncWatchers).
+	// Only read a history that fits into the member's memory, because etcd decodes all of it at once.
 	History func(ledger.Record) error
 	// Keyspace is called for every key at Revision, in ascending order. If it is nil, the keyspace is not read. Errors are handled as for
 	// History.
@@ -72,7 +71,7 @@ type Readback struct {
 // revisions have been compacted. If the member has not reached the revision or has not applied the write of the marker key, the error wraps
 // ErrBehind and the result contains the member's IDs and revision.
 func ReadBack(ctx context.Context, client *clientv3.Client, spec ReadSpec) (Readback, error) {
-	r := memberReader{client: client, spec: spec, digest: ledger.Digester(spec.DigestKey)}
+	r := memberReader{client: client, spec: spec}
 	if err := r.read(ctx); err != nil {
 		return r.result, fmt.Errorf("read data at revision %d: %w", spec.Revision, err)
 	}
@@ -83,7 +82,6 @@ func ReadBack(ctx context.Context, client *clientv3.Client, spec ReadSpec) (Read
 type memberReader struct {
 	client *clientv3.Client
 	spec   ReadSpec
-	digest func([]byte) string
 	result Readback
 }
 
@@ -143,9 +141,8 @@ func (r *memberReader) checkCaughtUp(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("get current revision: %w", err)
 	}
-	if err := r.recordOrCheckIDs(resp.Header); err != nil {
-		return err
-	}
+	r.result.MemberID = identity.MemberID(resp.Header.GetMemberId())
+	r.result.ClusterID = identity.ClusterID(resp.Header.GetClusterId())
 	r.result.Revision = resp.Header.GetRevision()
 	if r.result.Revision < r.spec.Revision {
 		return fmt.Errorf("%w (current revision %d)", ErrBehind, r.result.Revision)
@@ -158,7 +155,7 @@ func (r *memberReader) checkCaughtUp(ctx context.Context) error {
 }
 
 func (r *memberReader) recordHash(resp *clientv3.HashKVResponse) error {
-	if err := r.recordOrCheckIDs(resp.Header); err != nil {
+	if err := r.checkIDs(resp.Header); err != nil {
 		return err
 	}
 	r.result.HashKV = resp.Hash
@@ -167,15 +164,11 @@ func (r *memberReader) recordHash(resp *clientv3.HashKVResponse) error {
 	return nil
 }
 
-// recordOrCheckIDs records the member and cluster IDs of the first response, and returns an error if a later response has different IDs.
-// That can happen because the address of a stopped member can be reused.
-func (r *memberReader) recordOrCheckIDs(header *pb.ResponseHeader) error {
+// checkIDs returns an error if a response has different member and cluster IDs than the first one. That can happen because the address of
+// a stopped member can be reused.
+func (r *memberReader) checkIDs(header *pb.ResponseHeader) error {
 	member := identity.MemberID(header.GetMemberId())
 	cluster := identity.ClusterID(header.GetClusterId())
-	if r.result.MemberID == 0 {
-		r.result.MemberID = member
-		r.result.ClusterID = cluster
-	}
 	if member != r.result.MemberID || cluster != r.result.ClusterID {
 		return fmt.Errorf("member %s of cluster %s responded instead of member %s of cluster %s",
 			member, cluster, r.result.MemberID, r.result.ClusterID)

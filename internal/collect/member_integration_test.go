@@ -239,13 +239,14 @@ func TestReadBackErrors(t *testing.T) {
 }
 
 func TestReadBackRejectsDifferentMember(t *testing.T) {
-	r := memberReader{}
 	client := loadtest.StartMember(t).Dial(t)
+	r := memberReader{client: client}
+	check(t, r.checkCaughtUp(t.Context()))
 	resp, err := client.Get(t.Context(), "x")
 	check(t, err)
-	check(t, r.recordOrCheckIDs(resp.Header))
+	check(t, r.checkIDs(resp.Header))
 	resp.Header.MemberId++
-	if err := r.recordOrCheckIDs(resp.Header); err == nil {
+	if err := r.checkIDs(resp.Header); err == nil {
 		t.Error("response from a different member: got no error, want one")
 	}
 }
