@@ -24,15 +24,15 @@ const toolDir = "/work"
 
 var _ harness.ToolRunner = (*node)(nil)
 
-// RunTool implements harness.ToolRunner. A tool that connects to the node runs in the node's container if it can, because creating a
-// container would add to the recovery time.
+// RunTool implements harness.ToolRunner. The tool runs in the node's container if it can, because the engine needs several times longer
+// to create a container than a tool needs for a small snapshot.
 func (n *node) RunTool(ctx context.Context, tool harness.Tool) error {
 	s := n.site
 	if err := s.Enter(); err != nil {
 		return err
 	}
 	defer s.Leave()
-	if tool.Connect && s.bindRoot != nil {
+	if s.bindRoot != nil {
 		err := n.execTool(ctx, tool)
 		if !errors.Is(err, errNotExecuted) {
 			return err

@@ -15,6 +15,7 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/assertions"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
 )
@@ -62,7 +63,7 @@ func (n *node) execTool(ctx context.Context, tool harness.Tool) (err error) {
 	defer func() { err = errors.Join(err, os.Rename(moved, tool.Dir)) }()
 	output, err := n.site.runtime.exec(ctx, id, client.ExecCreateOptions{
 		Cmd:          append([]string{tool.Program}, tool.Args...),
-		Env:          n.toolEnv(tool),
+		Env:          append([]string{assertions.Variable + "="}, n.toolEnv(tool)...), // the assertions are for the member
 		WorkingDir:   path.Join(execMount, name),
 		TTY:          true,
 		AttachStdin:  true,

@@ -39,7 +39,7 @@ func etcdctl(t *testing.T, args ...string) harness.Tool {
 
 func TestToolNeedsAContainerOnlyWithVolumes(t *testing.T) {
 	t.Parallel()
-	for sharing, want := range map[Sharing]int{SharingBind: 0, SharingVolume: 1} {
+	for sharing, want := range map[Sharing]int{SharingBind: 0, SharingVolume: 2} {
 		t.Run(string(sharing), func(t *testing.T) {
 			s, record := openSite(t, Config{Sharing: sharing})
 			n := startServingNode(t, s)
@@ -49,8 +49,11 @@ func TestToolNeedsAContainerOnlyWithVolumes(t *testing.T) {
 			if info, err := os.Stat(filepath.Join(save.Dir, save.File)); err != nil || info.Size() == 0 {
 				t.Errorf("the snapshot is missing or empty: %v", err)
 			}
+			status := harness.Tool{Program: "etcdutl", Args: []string{"snapshot", "status", save.File}, Dir: save.Dir, File: save.File}
+			status.Output = io.Discard
+			check(t, n.RunTool(t.Context(), status))
 			if created := recordedResources(t, record)[before:]; len(created) != want {
-				t.Errorf("the tool created %q, want %d containers", created, want)
+				t.Errorf("the tools created %q, want %d containers", created, want)
 			}
 
 			var output strings.Builder
@@ -66,6 +69,8 @@ func TestToolNeedsAContainerOnlyWithVolumes(t *testing.T) {
 			}
 			check(t, n.Signal(t.Context(), harness.Freeze))
 			check(t, n.RunTool(t.Context(), etcdctl(t, "version")))
+			check(t, n.Signal(t.Context(), harness.Kill))
+			check(t, n.RunTool(t.Context(), status))
 		})
 	}
 }
