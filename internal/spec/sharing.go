@@ -8,7 +8,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/capacity"
 )
 
-// NeedsQuietMachine reports whether the result of a scenario depends on time, so that other clusters on the machine could change it.
+// NeedsQuietMachine reports whether the result of a drill depends on time, so that other clusters on the machine could change it.
 func NeedsQuietMachine(s Spec, goals report.Goals) bool {
 	parsed, _ := ParseScenario(s) // Check reports the error
 	isTimed := func(step scenario.Step) bool { return step.Expects.IsRequirement() }

@@ -14,8 +14,9 @@ type Overlap[R Result] struct {
 	Count int
 	// Limit is the largest number of drills that run at once.
 	Limit int
-	// Run runs a drill, and returns after it has cleaned up.
-	Run func(ctx context.Context, i int, view View) R
+	// Run runs a drill, and returns after it has cleaned up. earlierDone is closed when all earlier drills have done so. From then until its
+	// ReadyAt event, the drill has the machine to itself.
+	Run func(ctx context.Context, i int, view View, earlierDone <-chan struct{}) R
 	// ReadyAt is the event of a drill after which the next one may start.
 	ReadyAt artifacts.EventName
 	// RunsAlone reports whether no other drill may run at the same time as this one.
@@ -97,6 +98,8 @@ func (o Overlap[R]) startAll(ctx context.Context, started chan<- *overlappingDri
 	defer close(started)
 	changed := make(chan struct{}, 1)
 	var earlier []*overlappingDrill[R]
+	allDone := make(chan struct{})
+	close(allDone)
 	for i := range o.Count {
 		if i > 0 && !o.awaitTurn(ctx, earlier, changed) {
 			return
@@ -104,11 +107,15 @@ func (o Overlap[R]) startAll(ctx context.Context, started chan<- *overlappingDri
 		d := &overlappingDrill[R]{index: i, readyAt: o.ReadyAt, done: make(chan struct{}), changed: changed}
 		earlier = append(earlier, d)
 		started <- d
-		go func() {
-			d.result = o.Run(ctx, i, d)
+		earlierDone := allDone
+		allDone = make(chan struct{})
+		go func(allDone chan<- struct{}) {
+			d.result = o.Run(ctx, i, d, earlierDone)
 			close(d.done)
 			d.signal()
-		}()
+			<-earlierDone
+			close(allDone)
+		}(allDone)
 	}
 }
 

@@ -28,6 +28,9 @@ type timetable struct {
 	broken  []int // the drills whose etcd does not start
 	room    int   // the number of drills that fit
 
+	awaitsEarlier bool  // each drill waits for the earlier ones before it becomes ready
+	aloneAt       []int // when that wait ended, in seconds
+
 	mu      sync.Mutex
 	starts  []int // in seconds
 	titles  []string
@@ -44,6 +47,14 @@ func (*timetable) Event(artifacts.Event) {}
 
 func (*timetable) SetDetails(func() string) {}
 
+func (tt *timetable) noteAlone(t *testing.T, at time.Duration) {
+	synctest.Wait() // let any drill start that may
+	if n := tt.running.Load(); n != 1 {
+		t.Errorf("%d drills are running after %s, want 1", n, at)
+	}
+	tt.aloneAt = append(tt.aloneAt, int(at.Seconds()))
+}
+
 // run returns the numbers of the drills that were yielded. It stops after the given number of them.
 func (tt *timetable) run(ctx context.Context, t *testing.T, limit, stopAfter int) (numbers []int) {
 	t.Helper()
@@ -58,7 +69,7 @@ func (tt *timetable) run(ctx context.Context, t *testing.T, limit, stopAfter int
 		}
 		return len(drills) <= tt.room
 	}
-	o.Run = func(ctx context.Context, i int, view View) result {
+	o.Run = func(ctx context.Context, i int, view View, earlierDone <-chan struct{}) result {
 		tt.running.Add(1)
 		defer tt.running.Add(-1)
 		tt.mu.Lock()
@@ -66,6 +77,10 @@ func (tt *timetable) run(ctx context.Context, t *testing.T, limit, stopAfter int
 		tt.mu.Unlock()
 		view.Begin(Position{}, fmt.Sprint(i+1))
 		if pass(time.Second); !slices.Contains(tt.broken, i) {
+			if tt.awaitsEarlier {
+				<-earlierDone
+				tt.noteAlone(t, time.Since(start))
+			}
 			view.Event(artifacts.Event{Name: artifacts.EventLoading})
 			await.Sleep(ctx, time.Duration(tt.seconds[i])*time.Second)
 		}
@@ -110,6 +125,16 @@ func TestDrillsOverlapOnlyIfTheyMay(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestDrillIsAloneFromTheEndOfEarlierOnesUntilItIsReady(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		tt := &timetable{seconds: []int{50, 10, 10}, room: 9, awaitsEarlier: true}
+		tt.run(t.Context(), t, 9, 0)
+		if !slices.Equal(tt.starts, []int{0, 1, 52}) || !slices.Equal(tt.aloneAt, []int{1, 52, 63}) {
+			t.Errorf("got the starts %v and the turns %v, want [0 1 52] and [1 52 63]", tt.starts, tt.aloneAt)
+		}
+	})
 }
 
 func TestOverlappingDrillsCleanUpAfterAnInterruption(t *testing.T) {
