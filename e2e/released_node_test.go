@@ -67,7 +67,7 @@ var _ = DescribeTable("a backup that an earlier release saved is replayed with t
 		}
 		u.call("inspect", "r.db").expectExit(ctx, 0)
 	},
-	Entry("0.6.0", Label("command:replay"), "2a7829e9"),
-	Entry("0.7.0", Label("nightly"), "65e0019c"),
+	Entry("2a7829e9", Label("command:replay"), "2a7829e9"),
+	Entry("65e0019c", Label("nightly"), "65e0019c"),
 	Entry("3d4243b6", Label("nightly"), "3d4243b6"),
 )

@@ -42,7 +42,7 @@ func TestBackupsBeforeDrops(t *testing.T) {
 		"leased keys hide no drop":      {keys: []int64{100, 100, 100}, leased: []int64{0, 50, 50}, want: "0 2"},
 		"small drops after a large one": {keys: []int64{1000, 500, 9, 1, 9, 1, 9, 1, 9, 1, 1}, want: "0 1 2 8 10"},
 		"ever larger drops":             {keys: []int64{10, 1, 20, 1, 30, 1, 40, 1, 50, 1}, want: "4 6 8 9"},
-		"drops that 0.6.0 has kept":     {keys: []int64{2, 1, 2, 1, 2, 1, 2, 1, 2, 1, 9, 1}, released: 10, want: "0 2 4 6 8 10 11"},
+		"drops kept by 2a7829e9":        {keys: []int64{2, 1, 2, 1, 2, 1, 2, 1, 2, 1, 9, 1}, released: 10, want: "0 2 4 6 8 10 11"},
 		"leased keys after an upgrade":  {keys: []int64{9, 9, 9}, leased: []int64{4, 4, 4}, released: 1, want: "2"},
 		"a drop during the upgrade":     {keys: []int64{2, 1, 9, 1, 9, 1, 9, 1, 9, 1}, released: 1, want: "0 2 4 6 8 9"},
 	} {

@@ -32,7 +32,7 @@ func TestMembersWithTheSameData(t *testing.T) {
 		"a copy of a host's disk":     {restarted, []backupdir.Series{earlier(100, true)}, -1},
 		"a restart of either twin":    {restarted, []backupdir.Series{earlier(100, false), earlier(101, false)}, -1},
 		"no metrics":                  {backupdir.Member{Term: 3}, []backupdir.Series{earlier(100, false)}, -1},
-		"a record of release 0.7.0":   {restarted, []backupdir.Series{{Newest: backupdir.Backup{Time: saved, Revision: 50}}}, -1},
+		"a record from 65e0019c":      {restarted, []backupdir.Series{{Newest: backupdir.Backup{Time: saved, Revision: 50}}}, -1},
 	} {
 		j := &job{system: w, origin: origin{member: &c.member, revision: 50}}
 		if got := j.provedSeries(t.Context(), c.all); got != c.want {
