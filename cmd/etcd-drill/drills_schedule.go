@@ -21,7 +21,7 @@ const (
 	// scenariosPerCPU and maxScenarios limit the scenarios that run at once. Several that are waiting can become busy at the same moment.
 	scenariosPerCPU = 3
 	maxScenarios    = 12
-	// A further scenario starts only if minIdleCPUs were idle during idleInterval.
+	// A further drill starts only if minIdleCPUs were idle during idleInterval.
 	minIdleCPUs  = 0.5
 	idleInterval = 500 * time.Millisecond
 	// loadMemory is the time that the load average needs to forget an overload.
@@ -44,9 +44,7 @@ func (d *drillBatch) drills(ctx context.Context) iter.Seq[finishedDrill] {
 		Run:       d.runOne,
 		ReadyAt:   readyAt,
 		RunsAlone: func(i int) bool { return spec.NeedsQuietMachine(d.specs[i], d.flags.goalsFor(d.specs[i])) },
-		HasRoom: func(ctx context.Context, drills []int) bool {
-			return d.hasRoom(ctx, drills, readyAt != artifacts.EventLoading)
-		},
+		HasRoom:   d.hasRoom,
 		Settle: func(ctx context.Context) { // otherwise, a report would blame the machine for a load that has ended
 			for end := time.Now().Add(loadMemory); !wasOverloaded && exitcause.Overloaded() != ""; {
 				if !sleepUntil(ctx, time.Now().Add(idleInterval)) || time.Now().After(end) {
@@ -92,14 +90,15 @@ func sharesCPUs(proc *process, runtimeName string) bool {
 	return runtimeName == string(host.Process) || runtimeName == string(host.Docker) && hasLocalEngine
 }
 
-// hasRoom implements schedule.Overlap.HasRoom. isPaced is set if the earlier drills are about to end, so that no CPU has to be idle.
-func (d *drillBatch) hasRoom(ctx context.Context, drills []int, isPaced bool) bool {
+// hasRoom implements schedule.Overlap.HasRoom.
+func (d *drillBatch) hasRoom(ctx context.Context, drills []int) bool {
 	end := time.Now().Add(idleInterval)
 	var specs []spec.Spec
 	for _, i := range drills {
 		specs = append(specs, d.specs[i])
 	}
 	root := cmp.Or(d.flags.out, d.flags.proc.runsDir()) // the running drills have created it
+	isPaced := spec.HasOwnCommands(d.flags.spec)        // the earlier scenarios are about to end
 	if spec.FitTogether(root, specs) && (isPaced || capacity.IdleCPUs(ctx, idleInterval) >= minIdleCPUs) {
 		return true
 	}
