@@ -21,9 +21,11 @@ const (
 	// scenariosPerCPU and maxScenarios limit the scenarios that run at once. Several that are waiting can become busy at the same moment.
 	scenariosPerCPU = 3
 	maxScenarios    = 12
-	// A further drill starts only if minIdleCPUs were idle during idleInterval.
-	minIdleCPUs  = 0.5
-	idleInterval = 500 * time.Millisecond
+	// A further drill starts only if this many CPUs were idle during idleInterval. A scenario mostly waits, but a rehearsal's workload runs
+	// at its full rate, and gains nothing from a part of a CPU.
+	scenarioCPUs  = 0.5
+	rehearsalCPUs = 1.0
+	idleInterval  = 500 * time.Millisecond
 	// loadMemory is the time that the load average needs to forget an overload.
 	loadMemory = time.Minute
 )
@@ -99,7 +101,11 @@ func (d *drillBatch) hasRoom(ctx context.Context, drills []int) bool {
 	}
 	root := cmp.Or(d.flags.out, d.flags.proc.runsDir()) // the running drills have created it
 	isPaced := spec.HasOwnCommands(d.flags.spec)        // the earlier scenarios are about to end
-	if spec.FitTogether(root, specs) && (isPaced || capacity.IdleCPUs(ctx, idleInterval) >= minIdleCPUs) {
+	needed := scenarioCPUs
+	if spec.WorkflowOf(specs[0]) == spec.Rehearsal {
+		needed = rehearsalCPUs
+	}
+	if spec.FitTogether(root, specs) && (isPaced || capacity.IdleCPUs(ctx, idleInterval) >= needed) {
 		return true
 	}
 	sleepUntil(ctx, end)
