@@ -111,7 +111,7 @@ func TestHistoryHasEveryRecordOnce(t *testing.T) {
 			got, result, err := m.read(t.Context())
 			check(t, err)
 			if !slices.Equal(got, c.records) || result.OutOfOrder != c.outOfOrder {
-				t.Errorf("got %d records with OutOfOrder %t, want the %d stored ones with %t", len(got), result.OutOfOrder, len(c.records), c.outOfOrder)
+				t.Errorf("got %d records with OutOfOrder %t, want all %d with %t", len(got), result.OutOfOrder, len(c.records), c.outOfOrder)
 			}
 			if n := m.watches.Load(); n > 2*maxHistoryWatches {
 				t.Errorf("got %d watches, want none for revisions that do not exist", n)
