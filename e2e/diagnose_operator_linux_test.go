@@ -40,6 +40,8 @@ type onCall struct {
 	pasted  []move
 	// sentBy is the host on which the previous diagnosis said to stop a member.
 	sentBy string
+	// waitedIn is the last round in which the operator was told to wait for a comparison, and did.
+	waitedIn int
 }
 
 // move is a command and the host to run it on.
@@ -197,6 +199,13 @@ func (op *onCall) hostOf(d diagnose.Diagnosis, member string) string {
 // decide chooses among the steps that lead to a different host or command.
 func (op *onCall) decide(ctx context.Context, now move, d diagnose.Diagnosis) move {
 	GinkgoHelper()
+	// The alternatives to waiting are for a comparison that fails again.
+	hasJustWaited := op.waitedIn > 0 && op.waitedIn == op.round-1
+	if alternative(d, "Do not start or replace").Text != "" && !hasJustWaited {
+		op.waitedIn = op.round
+		op.awaitSettled(ctx)
+		return now
+	}
 	if alternative(d, "To keep the data of").Text != "" {
 		return op.chooseHistory(ctx, now, d)
 	}
