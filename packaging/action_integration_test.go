@@ -18,6 +18,7 @@ import (
 	"testing"
 
 	"github.com/etcd-drill/etcd-drill/internal/sys/needs"
+	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
 // releaseServer serves the releases of the repository o/r. Each one has an archive whose binary contains the word "released".
@@ -77,7 +78,7 @@ func TestActionDownloadsItsRelease(t *testing.T) {
 			tools := t.TempDir()
 			outputs := filepath.Join(tools, "outputs")
 			must(t, os.WriteFile(outputs, nil, 0o600))
-			must(t, os.WriteFile(filepath.Join(tools, "go"), []byte("#!/bin/sh\necho go version "+c.goIs+" linux/amd64\n"), 0o700))
+			must(t, subprocess.WriteProgram(filepath.Join(tools, "go"), []byte("#!/bin/sh\necho go version "+c.goIs+" linux/amd64\n"), 0o700))
 			cmd := exec.CommandContext(t.Context(), "../.github/action/install.sh", "download")
 			cmd.Env = append([]string{
 				"PATH=" + tools + ":" + os.Getenv("PATH"), "RUNNER_TEMP=" + temp, "RUNNER_OS=Linux", "RUNNER_ARCH=X64",

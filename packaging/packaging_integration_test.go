@@ -10,12 +10,14 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
 func TestStageTaggedRelease(t *testing.T) {
 	const image = "registry.example/o/r:v1.2.3"
 	program := filepath.Join(t.TempDir(), "etcd-drill") // cmd/etcd-drill tests the real completions and man pages
-	must(t, os.WriteFile(program, []byte("#!/bin/sh\nif [ $1 = __man ]; then echo >\"$2/etcd-drill.1\"; fi\n"), 0o700))
+	must(t, subprocess.WriteProgram(program, []byte("#!/bin/sh\nif [ $1 = __man ]; then echo >\"$2/etcd-drill.1\"; fi\n"), 0o700))
 	stage := t.TempDir()
 	run := func() ([]byte, error) {
 		cmd := exec.CommandContext(t.Context(), "./stage", stage, image)

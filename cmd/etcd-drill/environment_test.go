@@ -1,11 +1,11 @@
 package main
 
 import (
-	"os"
 	"os/exec"
 	"path/filepath"
-	"syscall"
 	"testing"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
 // userCommand returns etcd-drill with a private state directory, no container engine, and the process runtime.
@@ -47,10 +47,7 @@ func realSnapshot(t *testing.T) string {
 func writeScript(t *testing.T, text string) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "script.sh")
-	// If a parallel test started a child while the file is open, the child would inherit it, and running the script would fail.
-	syscall.ForkLock.RLock()
-	defer syscall.ForkLock.RUnlock()
-	if err := os.WriteFile(path, []byte(text), 0o700); err != nil {
+	if err := subprocess.WriteProgram(path, []byte(text), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	return path

@@ -2,17 +2,17 @@ package main
 
 import (
 	"errors"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/etcd-drill/etcd-drill/internal/act/apiserver"
+	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
 func TestMissingAPIServerFailsEarly(t *testing.T) {
 	other := filepath.Join(t.TempDir(), "other")
-	if err := os.WriteFile(other, []byte("#!/bin/sh\necho other v1\n"), 0o700); err != nil {
+	if err := subprocess.WriteProgram(other, []byte("#!/bin/sh\necho other v1\n"), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	t.Setenv("PATH", "") // package apiserver searches it

@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	. "github.com/onsi/gomega"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
 func TestAFlagThatABuildRejectsIsQuoted(t *testing.T) {
@@ -20,7 +22,7 @@ func TestAFlagThatABuildRejectsIsQuoted(t *testing.T) {
 	hidden := filepath.Join(t.TempDir(), "etcd")
 	// Like an image, this build cannot be asked in advance.
 	wrapper := "#!/bin/sh\n[ \"$2\" = --version ] || exec '" + hidden + "' \"$@\"\n"
-	if err := errors.Join(os.Rename(etcd, hidden), os.WriteFile(etcd, []byte(wrapper), 0o700)); err != nil {
+	if err := errors.Join(os.Rename(etcd, hidden), subprocess.WriteProgram(etcd, []byte(wrapper), 0o700)); err != nil {
 		t.Fatal(err)
 	}
 	NewWithT(t).Expect(requireExit(t, cmd, exitNoVerdict)).To(And(

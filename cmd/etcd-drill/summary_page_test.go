@@ -21,6 +21,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/render"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
+	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 	"github.com/etcd-drill/etcd-drill/internal/verdict"
 	"github.com/etcd-drill/etcd-drill/internal/workflow"
 )
@@ -77,7 +78,7 @@ func (d *drawnDirectory) draw() drawnTest {
 func (d *drawnDirectory) file(cluster int, name string) string {
 	dir := filepath.Join(d.home, strconv.Itoa(cluster))
 	d.check(os.MkdirAll(dir, 0o700))
-	d.check(os.WriteFile(filepath.Join(dir, name), fmt.Appendf(nil, "#!/bin/sh\n# version %d\n", d.runs), 0o700))
+	d.check(subprocess.WriteProgram(filepath.Join(dir, name), fmt.Appendf(nil, "#!/bin/sh\n# version %d\n", d.runs), 0o700))
 	cwd, err := os.Getwd()
 	d.check(err)
 	relative, err := filepath.Rel(cwd, dir)

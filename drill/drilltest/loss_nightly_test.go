@@ -4,7 +4,6 @@ package drilltest_test
 
 import (
 	"context"
-	"os"
 	"path/filepath"
 	"sync"
 	"testing"
@@ -17,6 +16,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/drill/drilltest"
 	"github.com/etcd-drill/etcd-drill/drill/matchers"
 	"github.com/etcd-drill/etcd-drill/faults"
+	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
 func TestTheLossOfABusyWriterIsNeverUnderstated(t *testing.T) {
@@ -72,7 +72,7 @@ etcdctl --endpoints "$DRILL_ENDPOINTS" put /backup/started 1
 etcdctl --endpoints "$DRILL_ENDPOINTS" snapshot save "$DRILL_STORE/a.db"
 etcdctl --endpoints "$DRILL_ENDPOINTS" put /backup/done 1
 `
-	g.Expect(os.WriteFile(spec.BackupCommand, []byte(script), 0o700)).To(gomega.Succeed())
+	g.Expect(subprocess.WriteProgram(spec.BackupCommand, []byte(script), 0o700)).To(gomega.Succeed())
 	spec.Scenario = "max-lost: 1\nsteps:\n- writes: pause\n- backup: a\n- wipe: all\n- restore: a\n"
 	g.Expect(drilltest.Run(t, spec).Verdict.Loss.Writes).To(gomega.BeEquivalentTo(1))
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/drill"
 	"github.com/etcd-drill/etcd-drill/drill/drilltest"
 	"github.com/etcd-drill/etcd-drill/harness/linked"
+	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
 // gatedOldMember is an etcd that runs a shell script before it starts as the old member of the fencing check, which is the only one with a
@@ -46,7 +47,7 @@ func startGated(t *testing.T, tb testing.TB, script string) (etcd *drilltest.Clu
 	dir := t.TempDir()
 	err := errors.Join(
 		linked.Etcd().Install(filepath.Join(dir, "real")),
-		os.WriteFile(filepath.Join(dir, "etcd"), fmt.Appendf(nil, gatedOldMember, script), 0o700),
+		subprocess.WriteProgram(filepath.Join(dir, "etcd"), fmt.Appendf(nil, gatedOldMember, script), 0o700),
 		os.Symlink("real/etcdctl", filepath.Join(dir, "etcdctl")),
 		os.Symlink("real/etcdutl", filepath.Join(dir, "etcdutl")),
 		syscall.Mkfifo(filepath.Join(dir, "gate"), 0o600),

@@ -18,6 +18,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/evidence"
 	"github.com/etcd-drill/etcd-drill/internal/sys/faultydisk"
 	"github.com/etcd-drill/etcd-drill/internal/sys/needs"
+	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
@@ -39,7 +40,7 @@ func startWrapped(t *testing.T) *drilltest.Cluster {
 	spec.Members = 1
 	spec.Etcd = t.TempDir()
 	for _, name := range []string{"etcd", "etcdctl", "etcdutl"} {
-		g.Expect(os.WriteFile(filepath.Join(spec.Etcd, name), fmt.Appendf(nil, wrapper, name, program), 0o700)).To(gomega.Succeed())
+		g.Expect(subprocess.WriteProgram(filepath.Join(spec.Etcd, name), fmt.Appendf(nil, wrapper, name, program), 0o700)).To(gomega.Succeed())
 	}
 	return drilltest.Start(t, spec)
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/drill/drilltest"
 	"github.com/etcd-drill/etcd-drill/drill/matchers"
 	"github.com/etcd-drill/etcd-drill/faults"
+	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 	"github.com/etcd-drill/etcd-drill/internal/verdict"
 )
 
@@ -27,7 +28,7 @@ func buildWith(t *testing.T, tool, script string) string {
 			prologue = script
 		}
 		text := fmt.Sprintf("#!/usr/bin/env bash\ntool=%q\n%s\nexec -a %s \"$tool\" \"$@\"\n", value(os.Executable()), prologue, name)
-		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o700); err != nil {
+		if err := subprocess.WriteProgram(filepath.Join(dir, name), []byte(text), 0o700); err != nil {
 			t.Fatal(err)
 		}
 	}

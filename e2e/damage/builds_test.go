@@ -18,6 +18,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
+	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
 // defect is what a build does to the data that it finds at its first start.
@@ -107,7 +108,7 @@ func newBuilds(t *testing.T, program string, d defect) builds {
 	prologue := fmt.Sprintf(applyDefect, filepath.Join(b.next, "copies"), defectEnv, d, value(os.Executable()))
 	for dir, prologue := range map[string]string{b.old: "", b.next: prologue} {
 		script := fmt.Sprintf("#!/usr/bin/env bash\n%s\nexec -a etcd %q \"$@\"\n", prologue, program)
-		must(os.WriteFile(filepath.Join(dir, "etcd"), []byte(script), 0o700))
+		must(subprocess.WriteProgram(filepath.Join(dir, "etcd"), []byte(script), 0o700))
 		must(os.Symlink(program, filepath.Join(dir, "etcdctl")))
 		must(os.Symlink(program, filepath.Join(dir, "etcdutl")))
 	}

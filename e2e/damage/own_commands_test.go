@@ -18,6 +18,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-drill/etcd-drill/drill/drilltest"
+	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
 // commandEnv makes the test binary act as a backup or restore command, which forwards its variables to this URL in the running test. The
@@ -54,7 +55,7 @@ func serveCommands(t *testing.T, code *ownCode) (backup, restore string) {
 		}))
 		t.Cleanup(server.Close)
 		path := filepath.Join(t.TempDir(), name)
-		must(os.WriteFile(path, fmt.Appendf(nil, "#!/bin/sh\n%s=%s exec %q\n", commandEnv, server.URL, value(os.Executable())), 0o700))
+		must(subprocess.WriteProgram(path, fmt.Appendf(nil, "#!/bin/sh\n%s=%s exec %q\n", commandEnv, server.URL, value(os.Executable())), 0o700))
 		return path
 	}
 	backup = script("save.sh", func(env map[string]string) error {

@@ -22,6 +22,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/sys/loopback"
 	"github.com/etcd-drill/etcd-drill/internal/sys/needs"
+	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
 const (
@@ -171,7 +172,7 @@ func scenarioOf(steps string) string {
 func script(t *testing.T, text string) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "script.sh")
-	must(0, os.WriteFile(path, []byte("#!/bin/sh\nset -eu\n"+text+"\n"), 0o700))
+	must(0, subprocess.WriteProgram(path, []byte("#!/bin/sh\nset -eu\n"+text+"\n"), 0o700))
 	return path
 }
 

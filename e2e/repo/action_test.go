@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
 type action struct {
@@ -43,7 +45,7 @@ func TestActionAcceptsTheDocumentedInputs(t *testing.T) {
 
 func TestActionMapsInputsToArguments(t *testing.T) {
 	program := filepath.Join(t.TempDir(), "etcd-drill")
-	if err := os.WriteFile(program, []byte("#!/bin/sh\necho \"$@\"\n"), 0o700); err != nil { //nolint:gosec // the script must be executable
+	if err := subprocess.WriteProgram(program, []byte("#!/bin/sh\necho \"$@\"\n"), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	for _, c := range []struct {
@@ -106,7 +108,7 @@ func TestActionPassesLabelsAfterThoseOfTheJob(t *testing.T) {
 	}
 	temp := t.TempDir()
 	program := filepath.Join(temp, "etcd-drill")
-	if err := os.WriteFile(program, []byte("#!/bin/sh\nprintenv ETCD_DRILL_LABELS\n"), 0o700); err != nil {
+	if err := subprocess.WriteProgram(program, []byte("#!/bin/sh\nprintenv ETCD_DRILL_LABELS\n"), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	const labels = "participants=Ana, Zoë\nnote=$(id) * a=b"
@@ -123,7 +125,7 @@ func TestActionOffersOnlyTheReportsOfABackup(t *testing.T) {
 	temp := t.TempDir()
 	program := filepath.Join(temp, "etcd-drill")
 	const writeRun = "#!/bin/sh\ncd \"$4\" && mkdir source && touch source/keys evidence.json report.html report.json && exit 1\n"
-	if err := os.WriteFile(program, []byte(writeRun), 0o700); err != nil {
+	if err := subprocess.WriteProgram(program, []byte(writeRun), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	outputs := filepath.Join(temp, "outputs")

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
 // TestPublishUsesTheChangelogAndAPublishedBase runs the Makefile in a copy, with scripts in place of the tools that publish.
@@ -22,7 +24,7 @@ func TestPublishUsesTheChangelogAndAPublishedBase(t *testing.T) {
 		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 			t.Fatal(err)
 		}
-		if err := os.WriteFile(path, []byte(text), 0o700); err != nil {
+		if err := subprocess.WriteProgram(path, []byte(text), 0o700); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -48,7 +50,7 @@ func TestPublishUsesTheChangelogAndAPublishedBase(t *testing.T) {
 func TestReleaseTagsTheFixtureModule(t *testing.T) {
 	tools := t.TempDir()
 	for name, script := range map[string]string{"gh": `echo "$@"`, "git": `[ "$*" = "rev-parse HEAD" ] && echo abc123`} {
-		if err := os.WriteFile(filepath.Join(tools, name), []byte("#!/bin/sh\n"+script), 0o700); err != nil {
+		if err := subprocess.WriteProgram(filepath.Join(tools, name), []byte("#!/bin/sh\n"+script), 0o700); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
 // TestBuildsInsideAGoWorkspace runs the documented build commands in a checkout that has a go.work file, as etcd's does. The go command
@@ -84,7 +86,7 @@ func workspaceCheckout(t *testing.T) string {
 		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 			t.Fatal(err)
 		}
-		if err := os.WriteFile(path, []byte(text), 0o700); err != nil {
+		if err := subprocess.WriteProgram(path, []byte(text), 0o700); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 
 	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
+	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
 // Linked describes an etcd that is embedded in a binary; see package linked. The zero value means that there is none.
@@ -52,5 +53,5 @@ func copyBinary(from, to string) error {
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(to, binary, 0o755) //nolint:gosec // a runbook may run it as another user
+	return subprocess.WriteProgram(to, binary, 0o755) // a runbook may run it as another user
 }

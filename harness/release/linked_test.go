@@ -7,11 +7,13 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
 func TestInstallCreatesLinksOrCopies(t *testing.T) {
 	binary := filepath.Join(t.TempDir(), "program")
-	if err := os.WriteFile(binary, []byte("#!/bin/sh\necho $0\n"), 0o700); err != nil { //nolint:gosec // it is run
+	if err := subprocess.WriteProgram(binary, []byte("#!/bin/sh\necho $0\n"), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	for name, link := range map[string]func(string, string) error{

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
 // recorder keeps progress lines.
@@ -87,7 +89,7 @@ func TestFailedBuildWithNewerGoNamesTheRemedy(t *testing.T) {
 		script := fmt.Sprintf("#!/bin/sh\n[ $1 = env ] && echo '%s' && exit\necho \"$*\n%s\n%s\" >&2\nexit 1\n",
 			c.goVersion, c.output, strings.Repeat("net/http\n", keepBytes))
 		tools := t.TempDir()
-		if err := os.WriteFile(filepath.Join(tools, "go"), []byte(script), 0o700); err != nil {
+		if err := subprocess.WriteProgram(filepath.Join(tools, "go"), []byte(script), 0o700); err != nil {
 			t.Fatal(err)
 		}
 		t.Setenv("PATH", tools)

@@ -1,11 +1,12 @@
 package spec
 
 import (
-	"os"
 	"path/filepath"
 	"runtime"
 	"strings"
 	"testing"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
 func TestScriptsAreCheckedBeforeTheyRun(t *testing.T) {
@@ -40,7 +41,7 @@ func TestScriptsAreCheckedBeforeTheyRun(t *testing.T) {
 		"#!/etc/passwd\nnot executable\n": false,
 	} {
 		path := filepath.Join(t.TempDir(), "script")
-		if err := os.WriteFile(path, []byte(text), 0o700); err != nil {
+		if err := subprocess.WriteProgram(path, []byte(text), 0o700); err != nil {
 			t.Fatal(err)
 		}
 		for _, command := range []string{path, "A=b " + path + " --fast"} {

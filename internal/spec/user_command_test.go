@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
 func TestRunbookProgram(t *testing.T) {
@@ -13,7 +15,7 @@ func TestRunbookProgram(t *testing.T) {
 	t.Chdir(dir)
 	write := func(name, text string) string {
 		path := filepath.Join(dir, name)
-		if err := os.WriteFile(path, []byte(text), 0o700); err != nil { //nolint:gosec // the script must be executable
+		if err := subprocess.WriteProgram(path, []byte(text), 0o700); err != nil {
 			t.Fatal(err)
 		}
 		return path

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/moby/moby/api/types/registry"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
 func TestPullUsesDockerLogin(t *testing.T) {
@@ -27,7 +29,7 @@ func TestPullUsesDockerLogin(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
 			helper := "#!/bin/sh\necho '{\"Username\": \"tester\", \"Secret\": \"secret\"}'\n"
-			check(t, os.WriteFile(filepath.Join(dir, "docker-credential-test"), []byte(helper), 0o700))
+			check(t, subprocess.WriteProgram(filepath.Join(dir, "docker-credential-test"), []byte(helper), 0o700))
 			check(t, os.WriteFile(filepath.Join(dir, "config.json"), []byte(c.config), 0o600))
 			t.Setenv("DOCKER_CONFIG", dir)
 			engine, api := newImageEngine(t)
@@ -94,7 +96,7 @@ func TestBinariesThatNoContainerCanRun(t *testing.T) {
 		"an engine of another architecture": {string(own[:64]), "mips", true},
 	} {
 		dir := t.TempDir()
-		check(t, os.WriteFile(filepath.Join(dir, "etcd"), []byte(c.header), 0o700))
+		check(t, subprocess.WriteProgram(filepath.Join(dir, "etcd"), []byte(c.header), 0o700))
 		engine, api := newImageEngine(t)
 		engine.arch = c.arch
 		if reason, err := runtimeOn(t, api, dir).PlatformMismatch(t.Context()); err != nil || (reason != "") != c.mismatch {

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/moby/moby/client"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
 const (
@@ -38,7 +40,7 @@ func fakeBinaries(t *testing.T, dir string, binaries map[string]string) string {
 	t.Helper()
 	check(t, os.MkdirAll(dir, 0o700))
 	for name, version := range binaries {
-		check(t, os.WriteFile(filepath.Join(dir, name), []byte(version), 0o700))
+		check(t, subprocess.WriteProgram(filepath.Join(dir, name), []byte(version), 0o700))
 	}
 	return dir
 }
@@ -85,7 +87,7 @@ func TestUnusableBinaryIsRejected(t *testing.T) {
 			if err != nil {
 				return err
 			}
-			return os.WriteFile(path, bytes.ReplaceAll(binary, []byte("/ld-linux"), []byte("/ld-other")), 0o700)
+			return subprocess.WriteProgram(path, bytes.ReplaceAll(binary, []byte("/ld-linux"), []byte("/ld-other")), 0o700)
 		},
 	} {
 		dir := fakeBinaries(t, t.TempDir(), binariesOf("3.7.5"))

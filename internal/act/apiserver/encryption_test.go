@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
 const (
@@ -116,7 +117,7 @@ func requireNoKey(t *testing.T, text string) {
 
 func TestMalformedEncryptionConfigurationLeaksNoKey(t *testing.T) {
 	program := filepath.Join(t.TempDir(), "kube-apiserver")
-	if err := os.WriteFile(program, []byte(echoingServer), 0o700); err != nil {
+	if err := subprocess.WriteProgram(program, []byte(echoingServer), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	for name, c := range malformedConfigs() {

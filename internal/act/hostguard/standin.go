@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
+	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
 const (
@@ -58,7 +59,7 @@ func (r Rule) Install(parent, path, program, record string) ([]string, error) {
 	// A script may change to a different user, and these files have no secrets.
 	write := func(name, text string) {
 		file := filepath.Join(dir, name)
-		err = errors.Join(err, os.WriteFile(file, []byte(text), 0o600), os.Chmod(file, 0o755)) //nolint:gosec // see above
+		err = errors.Join(err, subprocess.WriteProgram(file, []byte(text), 0o600), os.Chmod(file, 0o755)) //nolint:gosec // see above
 	}
 	s := settings{Rule: r, Tools: map[string]string{}, Record: record}
 	for _, name := range guardedTools() {

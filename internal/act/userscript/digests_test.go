@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
 func TestDigestsCoverTheScriptsButNoSecrets(t *testing.T) {
@@ -26,7 +28,7 @@ func TestDigestsCoverTheScriptsButNoSecrets(t *testing.T) {
 		"password":   "hunter2\n",
 	}
 	for name, text := range files {
-		if err := os.WriteFile(name, []byte(text), 0o700); err != nil {
+		if err := subprocess.WriteProgram(name, []byte(text), 0o700); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/internal/act/hostguard"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
+	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
 // WrapEtcdctl returns a script's environment with a PATH whose etcdctl accepts etcd-drill's settings both as variables and as flags. The
@@ -38,7 +39,7 @@ func WrapEtcdctl(env []string, parent string) ([]string, error) {
 	const everyone = 0o755 // a runbook may change to a different user, and the wrapper has no secrets
 	wrapper := filepath.Join(dir, "etcdctl")
 	script := "#!/bin/sh\n" + rules.String() + "exec " + shell.Quote(etcdctl) + " \"$@\"\n"
-	err = errors.Join(os.WriteFile(wrapper, []byte(script), 0o600), os.Chmod(wrapper, everyone), os.Chmod(dir, everyone))
+	err = errors.Join(subprocess.WriteProgram(wrapper, []byte(script), 0o600), os.Chmod(wrapper, everyone), os.Chmod(dir, everyone))
 	if err != nil {
 		return nil, fmt.Errorf("provide etcdctl: %w", err)
 	}

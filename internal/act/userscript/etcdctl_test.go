@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
 func TestEtcdctlLosesOnlyTheVariablesThatConflict(t *testing.T) {
@@ -15,7 +17,7 @@ func TestEtcdctlLosesOnlyTheVariablesThatConflict(t *testing.T) {
 	if err := os.Mkdir(tools, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(filepath.Join(tools, "etcdctl"), []byte(printVariables), 0o700); err != nil {
+	if err := subprocess.WriteProgram(filepath.Join(tools, "etcdctl"), []byte(printVariables), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	plain := []string{"PATH=" + tools}

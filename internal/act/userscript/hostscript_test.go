@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/etcd-drill/etcd-drill/internal/act/hostguard"
+	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
 // guardedScript returns a script whose PATH has nothing but mocks. Each appends its name to the file "called" in the script's directory.
@@ -26,7 +27,7 @@ func guardedScript(t *testing.T, guard *HostGuard, role hostguard.Role, lines st
 		files[name] = mock
 	}
 	for name, text := range files {
-		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o700); err != nil {
+		if err := subprocess.WriteProgram(filepath.Join(dir, name), []byte(text), 0o700); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -6,6 +6,8 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
 // SabotageRestore fills dir with an etcd build whose restore replaces a text in the restored database with one of the same length. The real
@@ -22,7 +24,7 @@ done
 [ -z "$data" ] || /usr/bin/perl -pi -e 's/%s/%s/g' "$data/member/snap/db"
 `, dir, text, replacement)
 	err := errors.Join(
-		os.WriteFile(filepath.Join(dir, "etcdutl"), []byte(script), 0o700),
+		subprocess.WriteProgram(filepath.Join(dir, "etcdutl"), []byte(script), 0o700),
 		os.Symlink(filepath.Join(dir, "real", "etcd"), filepath.Join(dir, "etcd")),
 		os.Symlink(filepath.Join(dir, "real", "etcdctl"), filepath.Join(dir, "etcdctl")),
 	)

@@ -1,16 +1,17 @@
 package inside
 
 import (
-	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
 // The agent inherits the variables of the image and of the pod template.
 func TestEtcdInheritsNoConflictingVariable(t *testing.T) {
 	dir := t.TempDir()
 	script := "#!/bin/sh\n" + `[ "${ETCD_DATA_DIR-unset} $ETCD_MAX_TXN_OPS $ETCD_VERIFY" = "unset 77 all" ]` + "\n"
-	if err := os.WriteFile(filepath.Join(dir, "etcd"), []byte(script), 0o700); err != nil {
+	if err := subprocess.WriteProgram(filepath.Join(dir, "etcd"), []byte(script), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	t.Setenv("PATH", dir)

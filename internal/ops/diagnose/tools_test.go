@@ -6,13 +6,15 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
 func TestMissingTools(t *testing.T) {
 	dir := t.TempDir()
 	err := os.Symlink("busybox", filepath.Join(dir, "sed"))
 	for _, name := range []string{"busybox", "tar", "mv", "find", "pkill"} {
-		err = errors.Join(err, os.WriteFile(filepath.Join(dir, name), nil, 0o700))
+		err = errors.Join(err, subprocess.WriteProgram(filepath.Join(dir, name), nil, 0o700))
 	}
 	if err != nil {
 		t.Fatal(err)
