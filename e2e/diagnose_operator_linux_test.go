@@ -40,7 +40,7 @@ type onCall struct {
 	pasted  []move
 	// sentBy is the host on which the previous diagnosis said to stop a member.
 	sentBy string
-	// waitedIn is the last round in which the operator was told to wait for a comparison, and did.
+	// waitedIn is the last round in which the operator waited for a comparison to be repeated.
 	waitedIn int
 }
 
