@@ -83,7 +83,8 @@ func (k Key) NamespacedName() (namespace, name string) {
 }
 
 // Compare compares a list of objects with two readings of etcd, one taken before the list and one after it. It reports differences only
-// for keys that have the same revision in both readings, so concurrent writes do not cause false differences.
+// for keys that have the same revision in both readings, so concurrent writes do not cause false differences. The exception is an object
+// that was created and deleted between the readings. It counts as lost, because a restore without a bump reuses a lost object's revision.
 func Compare(before, after Keyspace, objects []Object) (c Comparison) {
 	index := newKeyIndex(before, after)
 	listedPaths := map[string]bool{}
@@ -101,14 +102,12 @@ func Compare(before, after Keyspace, objects []Object) (c Comparison) {
 		}
 		// etcd does not have the listed version. Find out whether it has a different version of the object.
 		key, found = index.anyVersionOf(object)
-		writtenMeanwhile := object.Revision > before.Revision && object.Revision <= after.Revision
 		switch {
 		case checkedUIDs[object.UID]: // a duplicate, because events are listed in two API groups
 		case found && index.unchanged[key.Path]:
 			listedPaths[key.Path] = true
 			c.Changed = append(c.Changed, object)
 		case found: // the key changed between the readings, and the list may have seen an intermediate version
-		case writtenMeanwhile: // the object was created and deleted between the readings
 		default:
 			c.Lost = append(c.Lost, object)
 		}

@@ -59,7 +59,7 @@ func TestCompare(t *testing.T) {
 		"concurrent write, old state":  {keyspace(5, a5), keyspace(7, a7), []kubediff.Object{configMap("a", 5, "ua")}, []string{same}},
 		"concurrent create":            {keyspace(5), keyspace(7, a7), []kubediff.Object{configMap("a", 7, "ua")}, nil},
 		"two concurrent writes":        {keyspace(5, a5), keyspace(7, a7), []kubediff.Object{configMap("a", 6, "ua")}, nil},
-		"written and deleted":          {keyspace(5), keyspace(9), []kubediff.Object{configMap("a", 7, "ua")}, nil},
+		"lost, and revision reused":    {keyspace(5), keyspace(9), []kubediff.Object{configMap("a", 7, "ua")}, []string{lost}},
 		"deleted before it was listed": {keyspace(5, a5), keyspace(6), nil, nil},
 		"created after it was listed":  {keyspace(5), keyspace(7, a7), nil, nil},
 		"encrypted":                    {keyspace(9, encrypted), keyspace(9, encrypted), []kubediff.Object{secret}, []string{same}},
