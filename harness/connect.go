@@ -16,6 +16,8 @@ const (
 	connectTimeout = time.Second
 	// dialerTimeout is the additional time for Access.Dialer, which may need several round trips to set up a tunnel.
 	dialerTimeout = 4 * time.Second
+	// relayTimeout is gRPC's default. A relay reports its own failure, and replacing a slow one would only add to the load.
+	relayTimeout = 20 * time.Second
 )
 
 // connectOptions returns the gRPC dial options that decide how connections are opened and reopened.
@@ -23,6 +25,9 @@ func (a Access) connectOptions() []grpc.DialOption {
 	params := grpc.ConnectParams{
 		Backoff:           backoff.Config{BaseDelay: 20 * time.Millisecond, Multiplier: 1.5, Jitter: 0.2, MaxDelay: 250 * time.Millisecond},
 		MinConnectTimeout: connectTimeout,
+	}
+	if a.relayer != nil && a.relayer.IsRelayed() {
+		params.MinConnectTimeout = relayTimeout
 	}
 	if a.Dialer == nil {
 		return []grpc.DialOption{grpc.WithConnectParams(params)}

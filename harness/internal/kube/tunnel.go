@@ -12,7 +12,10 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/internal/k8s/inside"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+	"github.com/etcd-drill/etcd-drill/internal/testcluster/capability"
 )
+
+var _ capability.Relayer = (*site)(nil)
 
 // relay connects stream to a port of the pod, or to the agent if port is empty, until either side closes. The data passes through the API
 // server and the standard streams of a process in the pod. This works from anywhere, even while the pod is isolated, and requires only the
@@ -120,4 +123,11 @@ func (r *Runtime) canDialPods(ctx context.Context, address string) bool {
 		r.podsReachable = &reachable
 	}
 	return reachable
+}
+
+// IsRelayed implements capability.Relayer.
+func (s *site) IsRelayed() bool {
+	s.runtime.podsReachableMu.Lock()
+	defer s.runtime.podsReachableMu.Unlock()
+	return s.runtime.podsReachable != nil && !*s.runtime.podsReachable
 }

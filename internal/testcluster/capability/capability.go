@@ -23,6 +23,13 @@ type Assumer interface {
 	Assumed() []string
 }
 
+// Relayer is an optional interface for a Site that may reach its members through a local relay. A relay accepts a connection before it has
+// reached the member, and closes it if it cannot.
+type Relayer interface {
+	// IsRelayed reports whether the endpoints that the site's nodes have returned are relays.
+	IsRelayed() bool
+}
+
 // Publisher is an optional interface for a Site that may have to publish its members' ports.
 type Publisher interface {
 	// PublishesToNetwork reports whether other machines can connect to the members.
