@@ -4,6 +4,7 @@ package speclimit
 
 import (
 	"flag"
+	"sync"
 	"time"
 
 	"github.com/onsi/ginkgo/v2"
@@ -11,10 +12,10 @@ import (
 
 // Register adds the flag -time-limit to the suite. Like ginkgo.Describe, it returns a value only so that it can be called at package level.
 func Register() bool {
-	start := time.Now()
-	limit := flag.Duration("time-limit", 0, "skip the specs that have not started after this time; 0 for no limit")
+	start := sync.OnceValue(time.Now) // at the first spec, because the suite's setup may build etcd for longer than the limit
+	limit := flag.Duration("time-limit", 0, "skip the specs that have not started this long after the first; 0 for no limit")
 	return ginkgo.BeforeEach(func() {
-		if *limit > 0 && time.Since(start) > *limit {
+		if *limit > 0 && time.Since(start()) > *limit {
 			ginkgo.Skip("the time limit has been reached")
 		}
 	})
