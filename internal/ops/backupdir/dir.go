@@ -120,6 +120,11 @@ func (d *Dir) Commit(b Backup) (string, error) {
 	}
 	records = records.of(b.Source)
 	next := record{Backup: b, Sequence: records.lastSequence() + 1, kind: verified}
+	if len(records) > 0 { // the new backup may be gone before any job prunes
+		if err := d.markDrop(&records[0], next); err != nil {
+			return "", err
+		}
+	}
 	if last := records.lastCurrent(); b.Rewound && last.path != "" {
 		last.KeysAfter = new(last.keysOf(next))
 		last.RevisionAfter = b.Revision

@@ -63,6 +63,39 @@ func TestBackupsBeforeDrops(t *testing.T) {
 	}
 }
 
+// No job has pruned yet if there was no policy, or if the cluster was unhealthy or the uploads have failed.
+func TestDropIsKnownAfterTheUserDeletesSpareFiles(t *testing.T) {
+	keys := []int64{1000, 10, 10, 10}
+	for _, jobs := range []string{"VVVV", "NNNN", "NVVV"} { // Verified, or No verdict
+		dir := t.TempDir()
+		for i, letter := range jobs {
+			backup := Backup{Time: time.Unix(int64(i), 0), Unleased: &keys[i]}
+			job{backup: backup, content: snapshot(i), verified: letter == 'V'}.run(t, dir)
+			d := openDir(t, dir)
+			d.CountKeys = func(path string) (int64, error) {
+				text, err := os.ReadFile(path)
+				return keys[text[len("snapshot ")]-'0'], err
+			}
+			switch i {
+			case 2:
+				spare, err := d.Spare(Source{})
+				check(t, err)
+				for _, path := range slices.Concat(spare.Older.Paths, spare.Unverified.Paths) {
+					check(t, os.Remove(path))
+				}
+			case 3:
+				_, err := d.Prune(Source{}, Policy{Last: 1})
+				_, unverifiedErr := d.PruneUnverified(Source{}, Policy{Last: 1})
+				check(t, errors.Join(err, unverifiedErr))
+			}
+			check(t, d.Close())
+		}
+		if got := keptOf(t, dir, len(jobs)); got != "0 3" {
+			t.Errorf("%s: kept %s, want 0 3", jobs, got)
+		}
+	}
+}
+
 func TestUnverifiedSnapshots(t *testing.T) {
 	// Each letter is a job: Verified, Failed, No verdict, no verdict for an Other cluster, or killed without a Record of its source.
 	for jobs, want := range map[string]string{

@@ -67,8 +67,12 @@ func (d *Dir) neededFiles(source Source, backups, snapshots records) map[string]
 		}
 		seen[newest.Source] = true
 		isNeeded[newest.path] = true
-		for _, list := range []records{backups.of(newest.Source), d.withKeyCounts(snapshots.of(newest.Source))} {
-			for i, r := range list { // without a retention policy, no drop has been marked
+		counted := d.withKeyCounts(snapshots.of(newest.Source))
+		if len(counted) > 0 { // the user may delete the file that shows a drop
+			_ = d.markUnverifiedDrops(counted) // the disk may be full
+		}
+		for _, list := range []records{backups.of(newest.Source), counted} {
+			for i, r := range list { // earlier binaries marked no drop without a retention policy
 				precedesDrop := r.KeysAfter != nil || i > 0 && r.dropsTo(list[i-1])
 				isNeeded[r.path] = isNeeded[r.path] || precedesDrop
 			}
