@@ -149,7 +149,9 @@ func (w *world) protect(i int) {
 func (w *world) protectBeforeDrop(series *series, i int, next saved, kind string) {
 	s := &w.snapshots[i]
 	drop := s.keys - next.keys
-	if s.hasDrop || drop <= 0 || drop*10 < s.keys {
+	isSharp := drop > 0 && drop*10 >= s.keys
+	isRewound := s.verified && next.revision < s.revision
+	if s.hasDrop || !isSharp && !isRewound {
 		return
 	}
 	s.hasDrop = true
