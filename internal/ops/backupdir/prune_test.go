@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 )
@@ -94,6 +95,23 @@ func TestDropIsKnownAfterTheUserDeletesSpareFiles(t *testing.T) {
 			t.Errorf("%s: kept %s, want 0 3", jobs, got)
 		}
 	}
+}
+
+func TestNothingIsSpareIfADropCannotBeRecorded(t *testing.T) {
+	dir := t.TempDir()
+	for i := range 3 {
+		job{content: snapshot(i)}.run(t, dir)
+	}
+	d := openDir(t, dir)
+	d.CountKeys = func(path string) (int64, error) {
+		text, err := os.ReadFile(path)
+		return []int64{1000, 10, 10}[text[len("snapshot ")]-'0'], err
+	}
+	d.beforeChange = func() error { return syscall.ENOSPC }
+	if spare, err := d.Spare(Source{}); !errors.Is(err, syscall.ENOSPC) || len(spare.Unverified.Paths) > 0 {
+		t.Errorf("got %+v and the error %v, want no file and ENOSPC", spare, err)
+	}
+	check(t, d.Close())
 }
 
 func TestUnverifiedSnapshots(t *testing.T) {

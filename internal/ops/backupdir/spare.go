@@ -31,7 +31,10 @@ func (d *Dir) Spare(source Source) (spare Spare, err error) {
 	if err != nil {
 		return spare, err
 	}
-	isNeeded := d.neededFiles(source, backups, snapshots)
+	isNeeded, err := d.neededFiles(source, backups, snapshots)
+	if err != nil {
+		return spare, err
+	}
 	entries, err := os.ReadDir(d.path)
 	for _, entry := range entries {
 		path := filepath.Join(d.path, entry.Name())
@@ -58,7 +61,7 @@ func (d *Dir) Spare(source Source) (spare Spare, err error) {
 
 // neededFiles reports, by path, whether a file may be the only one with the source's data. These are the newest verified backup, or else
 // the newest unverified snapshot, and the files from before a drop in keys. The same applies to every source with the same cluster ID.
-func (d *Dir) neededFiles(source Source, backups, snapshots records) map[string]bool {
+func (d *Dir) neededFiles(source Source, backups, snapshots records) (map[string]bool, error) {
 	isNeeded := map[string]bool{}
 	seen := map[Source]bool{}
 	for _, newest := range slices.Concat(backups, snapshots) {
@@ -69,7 +72,9 @@ func (d *Dir) neededFiles(source Source, backups, snapshots records) map[string]
 		isNeeded[newest.path] = true
 		counted := d.withKeyCounts(snapshots.of(newest.Source))
 		if len(counted) > 0 { // the user may delete the file that shows a drop
-			_ = d.markUnverifiedDrops(counted) // the disk may be full
+			if err := d.markUnverifiedDrops(counted); err != nil {
+				return nil, err
+			}
 		}
 		for _, list := range []records{backups.of(newest.Source), counted} {
 			for i, r := range list { // earlier binaries marked no drop without a retention policy
@@ -78,5 +83,5 @@ func (d *Dir) neededFiles(source Source, backups, snapshots records) map[string]
 			}
 		}
 	}
-	return isNeeded
+	return isNeeded, nil
 }
