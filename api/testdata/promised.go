@@ -28,10 +28,11 @@ func _(v deltas.Revision) { _ = []any{v.Apply} }
 // The names in drill.
 var _ = []any{
 	drill.After, drill.Before, drill.Changed, drill.Damaged, drill.Deaf, drill.DefaultSpec, drill.Ended, drill.ErrNoDrill,
-	drill.ErrNotServing, drill.ErrTwoLineages, drill.ErrUsage, drill.Heavy, drill.Intact, drill.Judge, drill.LeaderPartition,
-	drill.LineageOf, drill.Lost, drill.MemberAdd, drill.Missing, drill.Mixed, drill.Observe, drill.Open, drill.Phantom, drill.Puts,
-	drill.Rehearse, drill.Restoring, drill.Rewound, drill.Stray, drill.WatchGap, drill.WatchOrder, new(drill.FindingKind),
-	new(drill.Kubernetes), new(drill.Ledger), new(drill.Moment), new(drill.Outcome), new(drill.When), new(drill.Workload),
+	drill.ErrNotServing, drill.ErrTwoLineages, drill.ErrUsage, drill.Heavy, drill.Intact, drill.Judge, drill.KeepAll,
+	drill.LeaderPartition, drill.LineageOf, drill.Lost, drill.MemberAdd, drill.Missing, drill.Mixed, drill.Observe, drill.Open,
+	drill.Phantom, drill.Puts, drill.Rehearse, drill.Restoring, drill.Rewound, drill.Stray, drill.WatchGap, drill.WatchOrder,
+	new(drill.FindingKind), new(drill.Kubernetes), new(drill.Ledger), new(drill.Moment), new(drill.Outcome), new(drill.When),
+	new(drill.Workload),
 }
 
 func _(v drill.Down) { _ = []any{v.Cluster, v.Layout} }
@@ -57,12 +58,14 @@ func _(v drill.Load) { _ = []any{v.AwaitFilled, v.AwaitMore, v.Stop} }
 func _(v drill.Observation) { _ = []any{v.Close, v.During, v.Report} }
 
 func _(v drill.Observed) {
-	_ = []any{v.Endpoints, v.Folder, v.Goals, v.Login, v.Members, v.RequireRestore, v.TLS}
+	_ = []any{v.Endpoints, v.Folder, v.Goals, v.Login, v.Members, v.PortForward, v.RequireRestore, v.TLS}
 }
 
 func _(v drill.Options) { _ = []any{v.Folder, v.Goals, v.Runtime, v.StateDir, v.Worker} }
 
 func _(v drill.Outage) { _ = []any{v.Outage} }
+
+func _(v drill.PortForward) { _ = []any{v.Context, v.Kubeconfig, v.Namespace} }
 
 func _(v drill.Recovery) {
 	_ = []any{v.Down, v.Healed, v.Ledger, v.Outage, v.Plan, v.Restored, v.Source, v.Watching}
@@ -81,14 +84,18 @@ func _(v drill.RestoredCluster) { _ = []any{v.Canary, v.Canary.Revision, v.Clust
 
 func _(v drill.Spec) {
 	_ = []any{
-		v.AcceptRestart, v.Auth, v.Backup, v.BumpRevision, v.Check, v.Disaster, v.During, v.Etcd, v.EtcdFlags, v.Fault, v.History,
-		v.IntermediateEtcd, v.Interrupt, v.InterruptAt, v.Keys, v.Known, v.Kubernetes, v.Lose, v.Members, v.ParseFault, v.RestoreEtcd, v.Route,
-		v.Runbook, v.Scenario, v.Seed, v.SeparateWAL, v.Source, v.TLS, v.ValueBytes, v.Workers, v.Workload,
+		v.AcceptRestart, v.Auth, v.Backup, v.BackupCommand, v.BumpRevision, v.Check, v.Disaster, v.During, v.Etcd, v.EtcdFlags, v.Fault,
+		v.History, v.IntermediateEtcd, v.Interrupt, v.InterruptAt, v.Keys, v.Known, v.Kubernetes, v.Lose, v.Members, v.ParseFault,
+		v.RestoreCommand, v.RestoreEtcd, v.Route, v.Runbook, v.Scenario, v.Seed, v.SeparateWAL, v.Source, v.TLS, v.ValueBytes, v.Workers,
+		v.Workload,
 	}
 }
 
 func _(v drill.Verdict) {
-	_ = []any{v.Claims, v.Explanation, v.Findings, v.Hazards, v.Loss, v.Loss.Writes, v.Outcome, v.RestorePoint, v.Tally, v.Tally.Unknown}
+	_ = []any{
+		v.Claims, v.Explanation, v.Findings, v.Hazards, v.Loss, v.Loss.Unknown, v.Loss.Writes, v.Outcome, v.RestorePoint, v.Tally,
+		v.Tally.Unknown,
+	}
 }
 
 func _(v drill.Watching) {
@@ -100,9 +107,9 @@ func _(v drill.Watching) {
 
 // The names in drill/drilltest.
 var _ = []any{
-	drilltest.Diverged, drilltest.Open, drilltest.Refused, drilltest.Restoring, drilltest.RestoringWithNewToken, drilltest.Run,
-	drilltest.Split, drilltest.Start, drilltest.Stuck, drilltest.WithContext, new(drilltest.Dirs), new(drilltest.Method),
-	new(drilltest.Outcome),
+	drilltest.Diverged, drilltest.Open, drilltest.RecoveryScenarios, drilltest.Refused, drilltest.Restoring,
+	drilltest.RestoringWithNewToken, drilltest.Run, drilltest.RunRecovery, drilltest.Split, drilltest.Start, drilltest.Stuck,
+	drilltest.WithContext, new(drilltest.Dirs), new(drilltest.Method), new(drilltest.Outcome),
 }
 
 func _(v drilltest.Cluster) {
@@ -124,7 +131,8 @@ func _(v drilltest.RestoreRequest) {
 // The names in drill/matchers.
 var _ = []any{
 	matchers.BeDamaged, matchers.BeInconclusive, matchers.BeIntact, matchers.HaveFreshClusterID, matchers.HaveIntactKeyspace,
-	matchers.HaveKeptQuorum, matchers.HaveLostQuorum, matchers.WithFinding, new(matchers.FindingWanted),
+	matchers.HaveKeptQuorum, matchers.HaveLostAtMost, matchers.HaveLostQuorum, matchers.HaveRecoveredWithin, matchers.WithFinding,
+	new(matchers.FindingWanted),
 }
 
 // The names in faults.
@@ -146,11 +154,15 @@ func _(v faults.Traits) { _ = []any{v.Destroys, v.Name, v.NeedsTLS, v.Partitions
 func _(v faults.Victim) { _ = []any{v.Member} }
 
 // The names in fixture.
-var _ = []any{fixture.Start}
+var _ = []any{fixture.Observe, fixture.Start}
 
 func _(v fixture.Cluster) {
 	_ = []any{v.CAFile, v.CertFile, v.Do, v.Endpoints, v.Finish, v.KeyFile, v.Password, v.TLS, v.User}
 }
+
+func _(v fixture.Observation) { _ = []any{v.Finish} }
+
+func _(v fixture.Result) { _ = []any{v.LostWrites, v.Outage, v.Report, v.Verdict} }
 
 func _(v fixture.TB) {
 	_ = []any{v.Cleanup, v.Errorf, v.Failed, v.Fatalf, v.Helper, v.Logf, v.Skipped}

@@ -16,7 +16,7 @@ import (
 )
 
 // lastRelease is the commit whose manual users have followed.
-const lastRelease = "50afe0b1"
+const lastRelease = "b3a4b54e"
 
 // TestLastReleasesProgramsCompile compiles the Go programs in the last release's manual, and the other names that it has promised, against
 // the working tree. It uses a separate module, so that internal packages are out of reach.

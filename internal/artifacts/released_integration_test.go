@@ -116,6 +116,14 @@ func resultsSinceScenarios() map[string]map[string]report.Result {
 			"commands-failed":  report.Failed,
 		},
 		"50afe0b1": {"passed": report.Passed, "runbook": report.Passed, "token-known": report.Passed, "token-failed": report.Failed},
+		"b3a4b54e": {
+			"passed":         report.Passed,
+			"runbook":        report.Passed,
+			"page/a":         report.Passed,
+			"page/b2":        report.Passed,
+			"page/b1":        report.Failed,
+			"used-directory": report.Failed,
+		},
 	}
 }
 
@@ -135,6 +143,14 @@ func TestReleasedRunsKeepTheirVerdicts(t *testing.T) {
 				t.Errorf("%s: got error %v, %s, findings %+v; want intact", run, err, result.Agreement(), result.Report.Verdict.Findings)
 			}
 		}
+	}
+}
+
+// The directory has three checks of two clusters' backups, in which b2 repeats the failed b1.
+func TestReleasedSummaryPageKeepsItsResult(t *testing.T) {
+	history, err := History(filepath.Join(extract(t, "b3a4b54e"), "page"))
+	if err != nil || history.Result != report.Passed || len(history.Runs) != 3 || len(history.Tests) != 2 {
+		t.Errorf("got %q, %d runs, %d tests, %v; want passed, 3 runs, 2 tests", history.Result, len(history.Runs), len(history.Tests), err)
 	}
 }
 

@@ -1,0 +1,1 @@
+<testsuite name="etcd-drill" tests="2" failures="0" errors="0" skipped="0" time="4.572"><testcase classname="etcd-drill" name="result"></testcase><testcase classname="etcd-drill" name="verify size=1MiB/members=1"></testcase></testsuite>
