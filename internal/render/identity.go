@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcd-drill/etcd-drill/internal/evidence"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/verdict"
 )
@@ -26,7 +27,8 @@ func identityLines(r report.Report) []string {
 		short, parts = "observed", []string{newID.String(), "reuses IDs of an earlier cluster"}
 	case oldID == 0: // a backup has no cluster ID, so only its member IDs can show that the cluster is new
 		parts = []string{newID.String()}
-		if state := claimState(r, "identity"); state != verdict.Proved && state != verdict.Assumed {
+		hasOldID := r.Runbook != nil && slices.ContainsFunc(r.Runbook.Members, func(m evidence.MemberStatus) bool { return m.InBackup })
+		if claimState(r, "identity") != verdict.Proved || hasOldID {
 			short = "observed"
 		}
 	}

@@ -51,6 +51,15 @@ func TestClusterIDLineClaimsOnlyWhatWasObserved(t *testing.T) {
 			r.Backup, r.Fence, r.Identity.OldCluster = &report.Backup{}, nil, 0
 			withClaim("identity", verdict.Proved)(r)
 		}, "new       2; snapshot hash checked"},
+		"backup without members": {func(r *report.Report) {
+			r.Backup, r.Fence, r.Identity.OldCluster = &report.Backup{}, nil, 0
+			withClaim("identity", verdict.Assumed)(r)
+		}, "observed  2; snapshot hash checked"},
+		"cluster of one with its old ID": {func(r *report.Report) {
+			r.Backup, r.Fence, r.Identity.OldCluster = &report.Backup{}, nil, 0
+			r.Runbook = &evidence.ExternalRecovery{Members: []evidence.MemberStatus{{Name: "m1", InBackup: true}}}
+			withClaim("identity", verdict.Proved)(r)
+		}, "observed  2"},
 		"check of a cluster": {func(r *report.Report) { r.Backup, r.Fence = &report.Backup{}, nil }, newID + "snapshot hash checked"},
 	} {
 		r := intactDrill()

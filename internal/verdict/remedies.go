@@ -11,8 +11,8 @@ const ReadLogs = "Read the logs in the run directory, correct the cause, and rep
 // NotRestoredText and CheckUnusedRestore are the problem and the remedy if a cluster still runs on the data that was backed up.
 const (
 	NotRestoredText    = "the cluster was not restored from this backup, and still runs on the data from which the backup was taken"
-	CheckUnusedRestore = "If you have restored this backup, check that etcd's --data-dir is the data directory that the restore created. " +
-		"If you have restored an earlier one, specify that backup."
+	CheckUnusedRestore = "If you have restored this backup, check that etcd's --data-dir and any --wal-dir are the directories that the " +
+		"restore created. If you have restored an earlier one, specify that backup."
 )
 
 // BinaryValues is the hint for a user's script that may have failed on the workload's values.

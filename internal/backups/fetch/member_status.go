@@ -22,6 +22,7 @@ type MemberStatus struct {
 	Version  string
 	Revision int64
 	Applied  uint64 // index of the last applied Raft entry
+	Term     uint64
 	// Settled reports whether Revision corresponds to Applied, which is the case if nothing was committed between two status requests.
 	Settled bool
 	DBBytes int64
