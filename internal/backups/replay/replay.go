@@ -32,6 +32,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/etcdfile/wal"
 	"github.com/etcd-drill/etcd-drill/internal/sys/diskspace"
 	"github.com/etcd-drill/etcd-drill/internal/sys/problem"
+	"github.com/etcd-drill/etcd-drill/internal/sys/scratch"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 	"github.com/etcd-drill/etcd-drill/recovery"
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
@@ -154,7 +155,7 @@ func Run(ctx context.Context, o Options) (result Result, err error) {
 		parent = filepath.Dir(o.Output) // the temporary directory may be small, or in memory
 	}
 	var removeScratch func() error
-	if r.scratch, removeScratch, err = newScratch(parent, o.StateDir); err != nil {
+	if r.scratch, removeScratch, err = scratch.New(scratch.Replay, parent, o.StateDir); err != nil {
 		return result, err
 	}
 	defer func() {

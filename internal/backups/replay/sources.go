@@ -8,12 +8,12 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/etcd-drill/etcd-drill/internal/backups/intake"
 	"github.com/etcd-drill/etcd-drill/internal/etcdfile/memberfiles"
 	"github.com/etcd-drill/etcd-drill/internal/etcdfile/wal"
 	"github.com/etcd-drill/etcd-drill/internal/sys/problem"
+	"github.com/etcd-drill/etcd-drill/internal/sys/scratch"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 	"github.com/etcd-drill/etcd-drill/recovery"
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
@@ -183,7 +183,7 @@ func findMembers(root string) (layouts []memberfiles.Layout, err error) {
 		return nil, nil
 	}
 	for _, entry := range entries {
-		if !entry.IsDir() || entry.Name() == "lost+found" || strings.HasPrefix(entry.Name(), scratchPrefix) {
+		if !entry.IsDir() || entry.Name() == "lost+found" || scratch.OwnerOf(entry.Name()) != "" {
 			continue
 		}
 		below, belowErr := findMembers(filepath.Join(root, entry.Name()))
