@@ -121,15 +121,25 @@ script save.py '#!/usr/bin/env python3' 'import subprocess' 'subprocess.run(["sy
 exits 64 rehearse --scenario s.yaml --backup-command ./save.py >&2`)).To(ContainSubstring("it runs systemctl"))
 	})
 
-	It("is not suspected because of an upload or a message", Label("nightly"), func(ctx SpecContext) {
+	It("may upload with a comment, and is not suspected because of a message", Label("nightly"), func(ctx SpecContext) {
 		onHostWithOwnEtcd(ctx, `
 script save.sh '#!/bin/sh' 'log() { echo "$*"; }' "$save" 'ssh a "cat >b" <"$DRILL_STORE/etcd.db"' 'log "now systemctl stop etcd"'
+exits 64 rehearse --scenario s.yaml --backup-command ./save.sh
+[ ! -e /run/ssh-called ]
+echo '# etcd-drill: allow-host-commands ssh' >>save.sh
 exits 0 rehearse --scenario s.yaml --backup-command ./save.sh
 grep 'cat >b' /run/ssh-called`)
 	})
 
 	It("is not the only risk, so any other script runs only if a comment confirms it", Label("nightly"), func(ctx SpecContext) {
 		Expect(onHostWithOwnEtcd(ctx, "exits 1 check backup.db --runbook ./confirmed.sh")).To(ContainSubstring("started with /"))
+	})
+
+	It("is not started if its guard cannot run", Label("nightly"), func(ctx SpecContext) {
+		Expect(onHostWithOwnEtcd(ctx, `
+mkdir noexec; mount -t tmpfs -o noexec none noexec
+script v.sh '#!/bin/sh' 'systemctl stop a'
+exits 2 check backup.db --verify ./v.sh --out noexec/run >&2`)).To(ContainSubstring("its guard cannot run"))
 	})
 
 	It("may leave a share mounted, which is named and not emptied", Label("nightly"), func(ctx SpecContext) {
@@ -158,7 +168,7 @@ exits 1 rehearse --scenario s.yaml --backup-command ./save.sh --keep none >&2
 
 	It("is refused by drill.Rehearse before there is a run directory", func(ctx SpecContext) {
 		spec := drill.DefaultSpec()
-		spec.Runbook = processUser().put("restore.sh", []byte("#!/bin/sh\nexit\nsystemctl\n"))
+		spec.Runbook = processUser().put("restore.sh", []byte("#!/bin/sh\nexit\n/bin/systemctl\n"))
 		Expect(os.Chmod(spec.Runbook, 0o700)).To(Succeed())
 		folder := filepath.Join(filepath.Dir(spec.Runbook), "run")
 		runtime := processUser().runtime(ctx)

@@ -51,23 +51,22 @@ func PathsOf(manifest string, dirs ...string) (paths []MemberPath) {
 // localWords returns the words of a command that can refer to this machine. An argument with whitespace is a message, unless it starts
 // with a path or is code for a different language. So is the input of cat. What a download reads is on a different host.
 func (c command) localWords() []string {
-	if reach := reachOf(c); reach == downloads || reach == undecided {
+	if reach, _ := directionOf(c); reach == downloads || reach == undecided {
 		return slices.Concat(c.values, c.localFiles())
 	}
 	words := slices.Clone(c.values)
 	if c.code() != "" { // its commands follow
 		return words
 	}
-	prints := slices.Contains([]string{"echo", "printf", "cat"}, c.tool())
 	for i, arg := range c.args {
 		switch {
-		case i > 0 && !prints && (c.args[i-1] == "-c" || c.args[i-1] == "-e"):
+		case i > 0 && !c.prints() && (c.args[i-1] == "-c" || c.args[i-1] == "-e"):
 			words = append(words, tokens(arg)...)
 		case !strings.ContainsAny(arg, " \t\n") || strings.HasPrefix(arg, "/"):
 			words = append(words, arg)
 		}
 	}
-	if !prints {
+	if !c.prints() {
 		words = append(words, tokens(c.input)...)
 	}
 	return words
@@ -94,7 +93,7 @@ func (r Rule) checkMembers(c command) *Refusal {
 			return &Refusal{Finding: finding, Unconditional: true}
 		}
 	}
-	if c.tool() == "ssh" && reachOf(c) == controls { // the destination may be this machine
+	if c.tool() == "ssh" && reachOf(c) == changes { // the destination may be this machine
 		_, _, remote := cutSSH(c.args[1:])
 		for _, c := range remoteCommands(remote) {
 			if refusal := r.checkMembers(c); refusal != nil {

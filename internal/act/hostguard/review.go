@@ -8,39 +8,23 @@ import (
 )
 
 // Review reads a resolved command line, the text files in it, and the scripts that those refer to. It returns an error wrapping ErrRefused
-// if the rule refuses one of their commands. Unless a comment confirms the script, it also refuses:
+// if the rule refuses a call that a stand-in may miss, or if a command refers to one of this machine's members. Unless there is a comment
+// without names, it also refuses:
 //
 //   - A script that mentions a path or the port of a real host, if no file uses a DRILL_ variable. A --verify script needs none.
 //   - A runbook or a restore command that can write to the data of one of this machine's members.
+//   - A script that it cannot read completely.
 //
-// A comment in one of the command line's files confirms the whole command, and one in a different script confirms only that script.
+// A comment in one of the command line's files applies to the whole command, and one in a different script only to that script.
 func (r Rule) Review(argv []string) error {
 	if len(argv) == 0 {
 		return nil
 	}
-	sources := readCommand(argv)
-	var all program
-	for _, s := range sources {
-		all.functions = append(all.functions, s.functions...)
-		all.confirmed = all.confirmed || s.confirmed && s.isDirect
-		all.adapted = all.adapted || s.adapted && s.path != ""
-		all.setsEndpoints = all.setsEndpoints || s.setsEndpoints
-	}
-	var unconditional, first *Refusal
-	for _, s := range sources {
-		r.Confirmed = all.confirmed || s.confirmed
-		for _, c := range s.commands {
-			if refusal := r.reviewCommand(c, all).at(s.path, c.line); refusal != nil && refusal.Unconditional {
-				unconditional = cmp.Or(unconditional, refusal)
-			} else {
-				first = cmp.Or(first, refusal)
-			}
-		}
-	}
-	refusal := cmp.Or(unconditional, first)
+	all := combine(readCommand(argv))
+	all.adapted = all.adapted || r.Role == Verify
+	refusal := r.review(all)
 	exposed := slices.IndexFunc(r.Members, func(m Member) bool { return m.Writable })
-	isAtRisk := r.Role.restores() && exposed >= 0 && !all.confirmed
-	if refusal == nil && isAtRisk {
+	if refusal == nil && r.Role.restores() && exposed >= 0 && !all.permit.General {
 		refusal = &Refusal{Finding: "this machine has its own etcd member: " + r.Members[exposed].Description, OnMemberHost: true}
 	}
 	if refusal == nil {
@@ -50,42 +34,124 @@ func (r Rule) Review(argv []string) error {
 	return refusal.err()
 }
 
-// reviewCommand judges one command of a script. all describes the whole script.
-func (r Rule) reviewCommand(c command, all program) *Refusal {
-	if len(c.args) > 0 && !c.sudo && slices.Contains(all.functions, c.args[0]) { // it may replace the tool of that name
-		c.args = append([]string{"function"}, c.args[1:]...)
+// script is a command with all its files. Its program has what holds for all of them, and no commands.
+type script struct {
+	program
+	sources []source
+	// standInPermit is what the stand-ins let pass.
+	standInPermit Permit
+	// runsUnknown means that a command's program is computed, as in a function that retries its arguments.
+	runsUnknown bool
+}
+
+func combine(sources []source) script {
+	all := script{sources: sources}
+	for _, s := range sources {
+		all.functions = append(all.functions, s.functions...)
+		all.paths = append(all.paths, s.paths...)
+		all.adapted = all.adapted || s.adapted && s.path != ""
+		all.setsEndpoints = all.setsEndpoints || s.setsEndpoints
+		all.runsUnknown = all.runsUnknown || slices.ContainsFunc(s.commands, func(c command) bool { return c.program() == unknown })
+		all.standInPermit = all.standInPermit.and(s.permit)
+		if s.isDirect {
+			all.permit = all.permit.and(s.permit)
+		}
+		if s.detour != "" {
+			all.noteDetour(placeOf(s.path, s.detourLine)+" "+s.detour, 0)
+		}
 	}
+	return all
+}
+
+// review returns the refusal that no comment can lift, or else the first one, or nil.
+func (r Rule) review(all script) *Refusal {
+	var unconditional, first *Refusal
+	given := r.Permit.and(all.permit)
+	for _, s := range all.sources {
+		r.Permit = given.and(s.permit)
+		if s.obstacle != "" && !r.Permit.General {
+			first = cmp.Or(first, &Refusal{Place: placeOf(s.path, 0), Finding: s.obstacle})
+		}
+		for _, c := range s.commands {
+			refusal := r.reviewCommand(c, s, all)
+			if refusal == nil {
+				continue
+			}
+			refusal.Place = placeOf(s.path, c.line)
+			if refusal.Unconditional {
+				unconditional = cmp.Or(unconditional, refusal)
+			}
+			first = cmp.Or(first, refusal)
+		}
+	}
+	return cmp.Or(unconditional, first)
+}
+
+// reviewCommand judges one command of one of a script's files.
+func (r Rule) reviewCommand(c command, s source, all script) *Refusal {
 	if all.setsEndpoints || r.Role == Verify {
 		c.env = append([]string{endpointsVariable + "=" + unknown}, c.env...)
 	}
-	hasPath := len(c.args) > 0 && strings.HasPrefix(c.args[0], "/")
-	if refusal := r.check(c, c.hidden || hasPath && !c.sudo); refusal != nil || r.Confirmed {
-		return refusal
+	paths := all.paths
+	if s.isDirect && s.isText { // a different file of the command line, such as a wrapper for its interpreter, keeps the tools reachable
+		paths = slices.Concat(s.paths, all.sources[len(all.sources)-1].paths)
 	}
-	if name := hostMention(c); name != "" && !all.adapted && r.Role != Verify {
+	call := c
+	isFunction := slices.Contains(all.functions, c.program()) && (!c.isLaunched || c.bypass == "" && !c.escapes(paths))
+	if isFunction { // it may replace the tool of that name
+		c.args = append([]string{"function"}, c.args[1:]...)
+		call = c
+		if i := slices.IndexFunc(c.args, isGuarded); i > 0 && all.runsUnknown {
+			call.args = c.args[i:]
+			call = call.launched()
+			call.isGuess = true
+		}
+	}
+	if c.isMention || c.isGuess || s.isUnmarked {
+		return r.reviewCall(call, paths, all)
+	}
+	refusal := cmp.Or(r.checkMembers(c), r.reviewCall(call, paths, all))
+	if name := hostMention(c); refusal == nil && name != "" && !all.adapted && !r.Permit.General {
 		return &Refusal{Finding: "mentions " + name + ", and no DRILL_* variable is used"}
 	}
-	return nil
+	return refusal
+}
+
+// reviewCall judges a command's tool, unless a stand-in is sure to do that.
+func (r Rule) reviewCall(c command, paths searchPaths, all script) *Refusal {
+	if !isGuardedName(c.tool()) {
+		return r.checkSudo(c)
+	}
+	isFinal := c.escapes(paths) || all.standInPermit.allows(c.tool())
+	if !isFinal && (c.isGuess || all.detour == "") {
+		return nil
+	}
+	refusal := r.checkTool(c, isFinal)
+	if refusal != nil {
+		refusal.Detour = all.detour
+	}
+	return cmp.Or(refusal, r.checkSudo(c))
+}
+
+// escapes reports whether the command is known to run without a stand-in, or whether that depends on an unknown PATH.
+func (c command) escapes(paths searchPaths) bool {
+	if c.sudo != "" {
+		return c.isUnseen || paths.hide(c.sudo)
+	}
+	return c.isUnseen || strings.Contains(c.program(), "/") || paths.hide(c.tool())
 }
 
 // clientPort matches etcd's default client port, but not a longer port that starts with it.
 var clientPort = regexp.MustCompile(`(^|[:=])2379($|[^\w$.` + unknown + `-])`)
 
-// hostMention returns the tool, path or port of a real host that a command refers to, or "".
+// hostMention returns the command, path or port of a real host that a command refers to, or "".
 func hostMention(c command) string {
 	words := c.localWords()
 	switch {
-	case reachOf(c) == uploads && !slices.Contains([]string{"scp", "sftp", "rsync"}, c.tool()):
-		return c.tool()
 	case c.tool() == "etcd-drill" && len(c.args) > 1 && c.args[1] == "restore": // it finds the local member by itself
 		return "etcd-drill restore"
 	case slices.ContainsFunc(words, clientPort.MatchString):
 		return "port 2379"
 	}
 	return usualDir(words)
-}
-
-// IsConfirmed reports whether one of a command's scripts has the comment. A stand-in cannot tell which of them has called it.
-func IsConfirmed(argv []string) bool {
-	return slices.ContainsFunc(readCommand(argv), func(s source) bool { return s.confirmed })
 }

@@ -2,8 +2,10 @@ package hostguard
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -56,8 +58,11 @@ func checkScripts(t *testing.T, members []Member, prefix string, cases map[strin
 	}
 }
 
+// detour makes the review judge every written call.
+const detour = ". /dev/null; "
+
 func TestScriptForRealHosts(t *testing.T) {
-	checkScripts(t, nil, "#!/bin/sh\n", map[string]string{
+	checkScripts(t, nil, "#!/bin/sh\n"+detour, map[string]string{
 		"set -e\nsystemctl stop etcd\nrm -rf /var/lib/etcd\n":      "line 3 systemctl,",
 		"true\r\n/usr/bin/systemctl\r\n":                           "line 3 systemctl,",
 		"etcdutl snapshot restore b \\\n --data-dir=/var/lib/etcd": "line 2 /var/lib/etcd,",
@@ -95,14 +100,14 @@ func TestScriptForRealHosts(t *testing.T) {
 }
 
 func TestOnlyCommandsCount(t *testing.T) {
-	checkScripts(t, nil, "#!/bin/bash\n: $DRILL_BACKUP\n", map[string]string{
+	checkScripts(t, nil, "#!/bin/bash\n"+detour+": $DRILL_BACKUP\n", map[string]string{
 		`log() { echo "$*" >&2; }; log "Done. Start etcd with systemctl"`: "",
 		"log now run kubectl delete pod | tee -a log":                     "",
 		"cat <<END\nssh a reboot\nEND":                                    "",
 		"if command -v systemctl; then type docker; fi":                   "",
 		"systemctl() { :; }; systemctl stop etcd":                         "",
 		"case $1 in docker) mode=ssh ;; esac":                             "",
-		"sudo -u docker chown ssh rsync":                                  "",
+		"sudo -u docker chown a /var/lib/docker":                          "",
 		`${SYSTEMCTL:-systemctl} stop etcd; ssh a "$1"`:                   "", // the stand-ins decide
 		`/usr/bin/etcdctl --endpoints "$DRILL_ENDPOINTS" del a`:           "",
 
@@ -120,6 +125,57 @@ func TestOnlyCommandsCount(t *testing.T) {
 	})
 }
 
+func TestReviewLeavesToStandInsOnlyWhatTheySee(t *testing.T) {
+	const dead = "[ -n \"$DRILL_NAME\" ] || systemctl stop a\n"
+	checkScripts(t, nil, "#!/bin/bash\n", map[string]string{
+		dead:                                   "",
+		dead + "echo PATH=$PATH":               "",
+		dead + "# caf\xe9":                     "",
+		dead + "PATH=$PATH:/absent":            "line 2 systemctl,",
+		dead + "unset PATH":                    "x assigns PATH",
+		dead + ". /absent":                     "x sources a file",
+		dead + "sudo true":                     "x uses sudo",
+		dead + "su a -c true":                  "x uses su",
+		dead + "env -i true":                   "x uses env -i",
+		dead + "command -p true":               "x uses command -p",
+		dead + "bash -lc true":                 "x uses a login shell",
+		dead + `eval "$(settings)"`:            "x evaluates computed code",
+		dead + "n=$((1 $op 2)); ((:; :) && :)": "x cannot be parsed",
+
+		// The destination may be on a different host, and the stand-in decides if it is found first.
+		`PATH=/absent:$PATH; etcdctl --endpoints a.invalid:1 del a`:                   "",
+		`PATH=/absent; etcdctl --endpoints a.invalid:1 del a`:                         "line 2 etcdctl against a.invalid:1,",
+		`PATH=/absent; export ETCDCTL_ENDPOINTS=a:1; etcdctl del a`:                   "line 2 etcdctl against a:1,",
+		`PATH=/absent; scp b "$1"`:                                                    "line 2 scp,",
+		`. "$1"; scp b "$2"`:                                                          "line 2 scp,",
+		`PATH=/absent; scp "$1:b" "$2"; rsync b "$DRILL_STORE"`:                       "",
+		`PATH=/absent; etcdctl --endpoints "$DRILL_ENDPOINTS" del a`:                  "",
+		`n=$((1 $op 2)); ((:; :) && :); etcdctl --endpoints "$DRILL_ENDPOINTS" del a`: "",
+		`PATH=/absent; need() { command -v "$1"; }; need ssh`:                         "",
+		`[ -x /usr/bin/systemctl ] && echo $DRILL_NAME`:                               "",
+	})
+}
+
+func TestScriptThatCannotBeReadCompletely(t *testing.T) {
+	long := strings.Repeat("#"+strings.Repeat(" ", 1<<10)+"\n", maxScriptBytes>>10)
+	checkScripts(t, nil, "#!/bin/sh\n", map[string]string{long: "is longer than 4 MiB", "# " + allowMarker + "\n" + long: ""})
+}
+
+func TestCommentInAHelperPermitsOnlyItsOwnCalls(t *testing.T) {
+	t.Chdir(writeScripts(t, map[string]string{
+		"upload.sh": "# " + allowMarker + " scp\nscp b a:b\n",
+		"calls.sh":  "./upload.sh\n",
+		"also.sh":   "./upload.sh\nscp b a:b\n",
+	}))
+	expectRefusal(t, Rule{Role: Backup}.Review([]string{"calls.sh"}), "")
+	err := Rule{Role: Backup}.Review([]string{"also.sh"})
+	expectRefusal(t, err, "also.sh runs scp")
+	remedy := regexp.MustCompile(`(?s)destination for tests.*# ` + allowMarker + ` scp\n.*scp can .*delete real backups`)
+	if !remedy.MatchString(fmt.Sprint(err)) {
+		t.Errorf("got the remedy %v", err)
+	}
+}
+
 func TestScriptInADifferentLanguage(t *testing.T) {
 	checkScripts(t, ownTestMembers(), "#!/usr/bin/env python3\n", map[string]string{
 		`print("now use systemctl and ssh")`:                              "",
@@ -133,13 +189,12 @@ func TestScriptInADifferentLanguage(t *testing.T) {
 
 func TestScriptThatOnlyFetchesItsBackup(t *testing.T) {
 	checkScripts(t, ownTestMembers(), "", map[string]string{
-		"ssh -i ~/.ssh/key a 'cat /var/lib/etcd/absent/member/snap/db' >b.db":                              "",
-		`ssh "$(pick)" sudo cat "$(ssh a ls -t /backups | head -1)" | gunzip >b.db`:                        "",
-		"ssh a etcdctl --endpoints https://127.0.0.1:2379 --cacert /etc/kubernetes/ca.crt snapshot save b": "",
-		"scp a:/var/lib/etcd/absent/member/snap/db b.db":                                                   "",
-		"rsync -e ssh a:/backups/b.db . -q":                                                                "",
-		"kubectl --kubeconfig /etc/kubernetes/admin.conf cp etcd-0:/var/lib/etcd/b.db b.db":                "",
-		"pod=$(kubectl get pod -o name)\nkubectl exec $pod -- \\\n tar -C /backups -cf - . | tar x":        "",
+		"ssh -i ~/.ssh/key a 'cat /var/lib/etcd/absent/member/snap/db' >b.db":                       "",
+		`ssh "$(pick)" sudo cat "$(ssh a ls -t /backups | head -1)" | gunzip >b.db`:                 "",
+		"scp a:/var/lib/etcd/absent/member/snap/db b.db":                                            "",
+		"rsync -e ssh a:/backups/b.db . -q":                                                         "",
+		"kubectl --kubeconfig /etc/kubernetes/admin.conf cp etcd-0:/var/lib/etcd/b.db b.db":         "",
+		"pod=$(kubectl get pod -o name)\nkubectl exec $pod -- \\\n tar -C /backups -cf - . | tar x": "",
 	})
 }
 
@@ -177,7 +232,7 @@ func TestHalfRewrittenScript(t *testing.T) {
 
 func TestCommandForRealHosts(t *testing.T) {
 	dir := writeScripts(t, map[string]string{
-		"real.sh":         "true\nsystemctl stop etcd --password=hunter2\n",
+		"real.sh":         "true\n/bin/systemctl stop etcd --password=hunter2\n",
 		"play.yml":        "- hosts: etcd\n  tasks:\n    - file: path=/var/lib/etcd state=absent\n",
 		"wrapper":         "#!/bin/sh\nexec \"$(dirname \"$0\")/real.sh\" \"$(dirname \"$0\")/wrapper\"\n",
 		"adapted.sh":      "restore $DRILL_BACKUP\n",
@@ -225,7 +280,7 @@ func TestScriptOnAMembersHost(t *testing.T) {
 	checkScripts(t, writable, "", map[string]string{hidden: "this machine has its own etcd member: h1", hidden + " # " + allowMarker: ""})
 	checkScripts(t, ownTestMembers()[1:], "", map[string]string{hidden: "", "sudo " + hidden: "this machine has its own etcd member: cp1"})
 
-	dir := writeScripts(t, map[string]string{"save": "save $DRILL_STORE; ssh a 'cat >b.db' <b.db"})
+	dir := writeScripts(t, map[string]string{"save": "save $DRILL_STORE"})
 	expectRefusal(t, Rule{Role: Backup, Members: writable}.Review([]string{dir + "/save"}), "")
 	expectRefusal(t, Rule{Role: Runbook, Members: writable}.Review(nil), "")
 }

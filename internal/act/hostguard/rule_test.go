@@ -3,6 +3,8 @@ package hostguard
 import (
 	"net/netip"
 	"os"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 )
@@ -14,65 +16,100 @@ func refuses(r Rule, code string) bool {
 	var p program
 	p.addShell(code, command{}, 0)
 	for _, c := range p.commands {
-		if r.check(c, true) != nil {
+		if r.check(c) != nil {
 			return true
 		}
 	}
 	return false
 }
 
-func TestOnlyTransfersReachOtherHosts(t *testing.T) {
+func TestOnlyDownloadsReachOtherHosts(t *testing.T) {
 	for code, want := range map[string]reach{
 		"rsync -a a/ ./b:c": staysLocal,
-		"ssh -V":            staysLocal,
+		`t=$(mktemp -d); rsync --remove-source-files a "$t/b"; rsync "$t/b" "$DRILL_STORE"`: staysLocal,
+		"ssh -V": staysLocal,
 
 		`ssh -qp 22 -oBatchMode=yes a -l root 'cd /b && sudo cat $(ls -t | head -1) 2>/dev/null'`: downloads,
-		"ssh a tar -C /b -czf - .":                         downloads,
-		"ssh a rsync --server --sender -e.Lsfx . /b":       downloads,
-		"ssh a scp -f /b":                                  downloads,
-		"systemctl show --property=Id -- etcd.service":     downloads,
-		"ssh a -s sftp":                                    downloads,
-		"scp -P 22 root@a:/var/lib/etcd/b.db .":            downloads,
-		"rsync --exclude x -e 'ssh -p 22' a:/b /c":         downloads,
-		"sftp -b - a <<END\nget b\nbye\nEND":               downloads,
-		"kubectl -n x cp x/a:/b b":                         downloads,
-		"kubectl exec a -c b -- sh -c 'gzip -c b'":         downloads,
-		"docker exec -e A=b a etcdctl snapshot save /b.db": downloads,
+		"ssh a tar -C /b -czf - .":                              downloads,
+		"ssh a rsync --server --sender -e.Lsfx . /b":            downloads,
+		"ssh a scp -f /b":                                       downloads,
+		"systemctl show --property=Id -- etcd.service":          downloads,
+		"scp -P 22 root@a:/var/lib/etcd/b.db .":                 downloads,
+		"rsync --exclude x -e 'ssh -p 22' a:/b /c":              downloads,
+		"sftp -b - a <<END\nget b\nbye\nEND":                    downloads,
+		"kubectl -n x cp x/a:/b b":                              downloads,
+		"kubectl exec a -c b -- sh -c 'gzip -c b'":              downloads,
+		"docker exec -e A=b a cat /b.db":                        downloads,
+		"kubectl get pods -l app=etcd -o name":                  downloads,
+		"scp -q -o StrictHostKeyChecking=no -i key a:b $dir":    downloads,
+		"rsync -avzP --delete --rsync-path='sudo rsync' a:b/ c": downloads,
+		"ssh a 'find /b -name -delete -mtime -1 | sort -r'":     downloads,
+		"ssh a tar czf - b":                                     downloads,
+		"sftp a:b c":                                            downloads,
 
-		"ssh a 'mkdir -p b && cat >b/c.tmp && mv b/c.tmp b/c'": uploads,
-		"ssh a tar -xf -":                    uploads,
-		"ssh a dd of=b":                      uploads,
-		"ssh a rsync --server -e.Lsfx . /b":  uploads,
-		"ssh a scp -t /b":                    uploads,
-		"scp b a:":                           uploads,
-		"rsync b rsync://a/b --exclude c":    uploads,
-		"sftp a <<END\nput b\nEND":           uploads,
-		"kubectl cp b x/a:/b":                uploads,
-		"docker container cp b a:/backups/b": uploads,
+		"ssh a -s sftp":        transfers,
+		"ssh a borg serve":     transfers,
+		"aws s3 cp s3://a/b .": transfers,
+		"rclone sync . a:b":    transfers,
 
-		"ssh a":                             controls,
-		"ssh a true":                        controls,
-		"ssh -N -L 1:b:2 a":                 controls,
-		"ssh a 'cat b; reboot'":             controls,
-		`ssh a 'cat $(reboot)'`:             controls,
-		`ssh a '$tool b'`:                   controls,
-		"ssh a 'cat b; ('":                  controls,
-		"ssh a find /b -delete":             controls,
-		"ssh a etcdctl del a":               controls,
-		"ssh a mv /var/lib/etcd /b":         controls,
-		"scp b a:/etc/kubernetes/b":         controls,
-		"rsync --remove-source-files a:b .": controls,
-		"sftp a <<END\n-rm b\nEND":          controls,
-		"kubectl exec cat -- rm b":          controls,
-		"kubectl delete pod get":            controls,
-		"docker stop cp":                    controls,
-		"sudo -n /bin/systemctl stop a":     controls,
+		"rsync -a --delete b/ a:b/":                               changes,
+		"rsync --remove-sent-files a:b .":                         changes,
+		"rsync --remove-s a:b .":                                  changes,
+		"rsync -M--remove-source-files a:b .":                     changes,
+		"rsync --rsync-path='rm b; rsync' a:b .":                  changes,
+		"rsync -e 'ssh -o RemoteCommand=reboot' a:b .":            changes,
+		"rsync b a:b --max-alloc 1G":                              changes,
+		"rsync b $destination":                                    changes,
+		"scp -S ./tunnel a:b .":                                   changes,
+		"scp -o ProxyCommand=reboot -o Port=1 a:b .":              changes,
+		"ssh -R 1:b:2 a cat b":                                    changes,
+		"ssh a tar -cf /b.tar c":                                  changes,
+		"ssh a tar -c --remove-files b":                           changes,
+		"ssh a zstd -c --rm b":                                    changes,
+		"ssh a 'ls | sort -o b'":                                  changes,
+		"ssh a 'date 010100002000; ls'":                           changes,
+		"ssh a 'cat b >&c'":                                       changes,
+		"ssh a find /b -fprint c":                                 changes,
+		"ssh a rsync --server --sender --remove-source-files . b": changes,
+		"docker exec a etcdctl snapshot save /b.db":               changes,
+		"kubectl --as-uid get delete pod a":                       changes,
+		"sftp a <<END\n!reboot\nEND":                              changes,
+		"sftp -b - a":                                             changes,
+
+		"ssh a 'mkdir -p b && cat >b/c.tmp && mv b/c.tmp b/c'": changes,
+		"ssh a tar -xf -":                    changes,
+		"ssh a dd of=b":                      changes,
+		"ssh a rsync --server -e.Lsfx . /b":  changes,
+		"ssh a scp -t /b":                    changes,
+		"scp b a:":                           changes,
+		"rsync b rsync://a/b --exclude c":    changes,
+		"sftp a <<END\nput b\nEND":           changes,
+		"kubectl cp b x/a:/b":                changes,
+		"docker container cp b a:/backups/b": changes,
+
+		"ssh a":                             changes,
+		"ssh a true":                        changes,
+		"ssh -N -L 1:b:2 a":                 changes,
+		"ssh a 'cat b; reboot'":             changes,
+		`ssh a 'cat $(reboot)'`:             changes,
+		`ssh a '$tool b'`:                   changes,
+		"ssh a 'cat b; ('":                  changes,
+		"ssh a find /b -delete":             changes,
+		"ssh a etcdctl del a":               changes,
+		"ssh a mv /var/lib/etcd /b":         changes,
+		"scp b a:/etc/kubernetes/b":         changes,
+		"rsync --remove-source-files a:b .": changes,
+		"sftp a <<END\n-rm b\nEND":          changes,
+		"kubectl exec cat -- rm b":          changes,
+		"kubectl delete pod get":            changes,
+		"docker stop cp":                    changes,
+		"sudo -n /bin/systemctl stop a":     changes,
 	} {
-		for role, most := range map[Role]reach{Runbook: downloads, Restore: downloads, Verify: downloads, Backup: uploads} {
+		for role, most := range map[Role]reach{Runbook: transfers, Restore: transfers, Verify: transfers, Backup: downloads} {
 			if got := refuses(Rule{Role: role}, code); got != (want > most) {
 				t.Errorf("%s %q: got refused = %t", role, code, got)
 			}
-			if refuses(Rule{Role: role, Confirmed: true}, code) {
+			if refuses(Rule{Role: role, Permit: Permit{General: true}}, code) {
 				t.Errorf("%s %q: refused despite the comment", role, code)
 			}
 		}
@@ -125,5 +162,23 @@ func TestEtcdctlReachesOnlyTheTestsServers(t *testing.T) {
 	}
 	if !refuses(Rule{ListeningUnknown: true}, "etcdctl --endpoints localhost:6 del a") {
 		t.Error("a loopback address was accepted although the listeners are unknown")
+	}
+}
+
+func TestCommentLiftsOnlyWhatItNames(t *testing.T) {
+	for rest, want := range map[string]string{
+		"":                    "aws scp ssh sudo",
+		" (only in a VM)":     "aws scp ssh sudo",
+		" scp to the staging": "aws scp ssh sudo",
+		" scp aws\r":          "aws scp",
+		": scp, etcdctl":      "etcdctl scp",
+		" sudo":               "sudo",
+	} {
+		var permit Permit
+		permit.addComment("# " + allowMarker + rest)
+		allowed := slices.DeleteFunc([]string{"aws", "etcdctl", "scp", "ssh", "sudo"}, func(tool string) bool { return !permit.allows(tool) })
+		if got := strings.Join(allowed, " "); got != want {
+			t.Errorf("%q permits %s, want %s", rest, got, want)
+		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	psnet "github.com/shirou/gopsutil/v4/net"
@@ -27,6 +28,7 @@ type HostGuard struct {
 	dir     string // holds the stand-ins; empty until a script runs
 	record  string // the file with their refusals
 	refusal error
+	isTried atomic.Bool // a stand-in in dir has run
 }
 
 // NewHostGuard notes this machine's members and listeners. Call it before the test starts a server.
@@ -143,7 +145,7 @@ func (s StandIns) around(ctx context.Context, argv, env []string, run func(ctx c
 	if err := s.Guard.Refusal(); err != nil {
 		return err
 	}
-	variables, err := s.install(argv, env)
+	variables, err := s.install(ctx, argv, env)
 	if err != nil {
 		return fmt.Errorf("create stand-ins: %w", err)
 	}
@@ -164,7 +166,7 @@ func (s StandIns) around(ctx context.Context, argv, env []string, run func(ctx c
 	return cmp.Or(s.Guard.Refusal(), err)
 }
 
-func (s StandIns) install(argv, env []string) ([]string, error) {
+func (s StandIns) install(ctx context.Context, argv, env []string) ([]string, error) {
 	dir, record, err := s.Guard.open(s.WorkDir)
 	if err != nil {
 		return nil, err
@@ -179,12 +181,17 @@ func (s StandIns) install(argv, env []string) ([]string, error) {
 	}
 	rule := s.Guard.rule
 	rule.Role = s.Role
-	rule.Confirmed = hostguard.IsConfirmed(argv)
+	rule.Permit = hostguard.PermitOf(argv)
 	rule.Endpoints = s.Endpoints
 	if s.Role != hostguard.Verify { // that script inherits the variable, if there is one
 		rule.Endpoints = slices.Concat(s.Endpoints, strings.Split(valueIn(env, "DRILL_ENDPOINTS"), ","))
 	}
-	return rule.Install(dir, cmp.Or(valueIn(env, "PATH"), os.Getenv("PATH")), program, record)
+	installed, err := rule.Install(dir, cmp.Or(valueIn(env, "PATH"), os.Getenv("PATH")), program, record)
+	if err == nil && !s.Guard.isTried.Load() {
+		err = installed.Try(ctx)
+		s.Guard.isTried.Store(err == nil)
+	}
+	return installed.Variables(), err
 }
 
 // OwnMemberWarning returns a warning if this machine has an etcd member of its own, and "" otherwise. subject is what is about to run.

@@ -61,17 +61,17 @@ func TestStandIns(t *testing.T) {
 		refused bool
 		called  string
 	}{
-		"$(echo systemctl) stop a || :; echo next >called":        {role: hostguard.Backup, refused: true},
-		"sudo $(echo ssh) a reboot":                               {role: hostguard.Backup, refused: true},
-		"sudo true":                                               {role: hostguard.Restore, refused: true},
-		"etcdctl --endpoints " + older.Addr().String() + " del a": {role: hostguard.Verify, refused: true},
-		"echo put b | sftp a":                                     {role: hostguard.Runbook, refused: true},
-		"rsync b a:b":                                             {role: hostguard.Runbook, refused: true},
-		comment + "systemctl stop $(echo own)":                    {role: hostguard.Runbook, refused: true},
-		comment + "systemctl stop a; etcdctl del a":               {role: hostguard.Runbook, called: "systemctl etcdctl"},
-		"etcdctl --endpoints $DRILL_ENDPOINTS del a; rsync a:b .": {role: hostguard.Runbook, called: "etcdctl rsync ssh"},
-		"echo put b | sftp a; sudo true":                          {role: hostguard.Backup, called: "sftp put sudo"},
-		"rsync b a:b; command -v docker >>called; ssh a 'cat >b'": {role: hostguard.Backup, called: "rsync ssh ssh"},
+		"$(echo systemctl) stop a || :; echo next >called":          {role: hostguard.Backup, refused: true},
+		"sudo $(echo ssh) a reboot":                                 {role: hostguard.Backup, refused: true},
+		"sudo true":                                                 {role: hostguard.Restore, refused: true},
+		"etcdctl --endpoints " + older.Addr().String() + " del a":   {role: hostguard.Verify, refused: true},
+		"echo put b | sftp a":                                       {role: hostguard.Runbook, refused: true},
+		"rsync b a:b":                                               {role: hostguard.Runbook, refused: true},
+		comment + "systemctl stop $(echo own)":                      {role: hostguard.Runbook, refused: true},
+		comment + "systemctl stop a; etcdctl --endpoints a:1 del a": {role: hostguard.Runbook, refused: true, called: "systemctl"},
+		"etcdctl --endpoints $DRILL_ENDPOINTS del a; rsync a:b .":   {role: hostguard.Runbook, called: "etcdctl rsync ssh"},
+		"echo get b | sftp a; sudo true":                            {role: hostguard.Backup, called: "sftp get sudo"},
+		"rsync a:b b; command -v docker >>called; ssh a 'cat >b'":   {role: hostguard.Backup, refused: true, called: "rsync ssh"},
 	} {
 		t.Run(lines, func(t *testing.T) {
 			script := guardedScript(t, &HostGuard{rule: rule}, want.role, lines)
