@@ -145,6 +145,18 @@ func TestCompareFindsTheRevisionOfCorrectData(t *testing.T) {
 	}
 }
 
+func TestCompareAcceptsOneValueOnBothSidesOfACompaction(t *testing.T) {
+	writes := []string{"a=2", "a=2", "a=2", "d=1"}
+	for compacted := int64(5); compacted <= 9; compacted++ {
+		result := resultFor(newStore().do(writes...).with(func(s *store) { s.compacted = compacted }))
+		result.Last = newStore().do(writes...).database()
+		var o evidence.OwnCode
+		if err := OwnCode(&o, result); err != nil || o.At != 9 {
+			t.Errorf("compacted at %d: got revision %d and %v, want revision 9", compacted, o.At, err)
+		}
+	}
+}
+
 func TestCompareNamesTheDifference(t *testing.T) {
 	alarm := []ledger.Alarm{{Member: 1, Type: "NOSPACE"}}
 	for want, restored := range map[string]*store{
