@@ -2,13 +2,12 @@ package runbook
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
-	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/login"
 	"github.com/etcd-drill/etcd-drill/internal/etcd/transient"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
@@ -26,7 +25,7 @@ func (t *Test) checkPassword(ctx context.Context) error {
 			return m.Dial(ctx, harness.Patient, func(a *harness.Access) { a.Login = root })
 		})
 		switch {
-		case errors.Is(err, rpctypes.ErrAuthFailed):
+		case login.IsRejected(err):
 			t.Recovery.External.RejectPassword = append(t.Recovery.External.RejectPassword, m.Name())
 		case err != nil:
 			return fmt.Errorf("log in to %s with the password that root had before the disaster: %w", m.Name(), err)
