@@ -20,9 +20,9 @@ func TestDynamicBinaryRunsInImage(t *testing.T) {
 	t.Cleanup(func() { check(t, r.Close()) })
 	dir := t.TempDir()
 	for _, name := range []string{"etcd", "etcdctl", "etcdutl"} {
-		check(t, os.Symlink("/bin/ls", filepath.Join(dir, name)))
+		check(t, os.Symlink("/bin/bash", filepath.Join(dir, name))) // some builds of coreutils refuse to run under a different name
 	}
-	const want = `no etcd version in output "ls` // shows that ls ran
+	const want = `no etcd version in output "GNU bash` // shows that bash ran
 	if _, err := r.Prepare(t.Context(), dir); err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("got %v, want it to contain %q", err, want)
 	}

@@ -6,8 +6,10 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/moby/moby/api/types/mount"
@@ -16,7 +18,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/testcluster/folder"
 )
 
-// openStorage chooses between bind mounts and volumes. Bind mounts are cheaper, and are used if the engine can access local directories.
+// openStorage chooses between bind mounts and volumes. Bind mounts are cheaper, and are used if members can write to local directories.
 func (s *site) openStorage(ctx context.Context, sharing Sharing) (err error) {
 	if sharing == SharingVolume {
 		return nil
@@ -24,11 +26,14 @@ func (s *site) openStorage(ctx context.Context, sharing Sharing) (err error) {
 	if s.bindRoot, err = folder.Open(filepath.Join(s.run.WorkDir(), "disks")); err != nil {
 		return err
 	}
-	if err := s.probeSharing(ctx); err != nil {
+	if err = s.probeSharing(ctx); err == nil {
+		err = s.probeWriting(ctx)
+	}
+	if err != nil {
 		if ctx.Err() != nil || sharing == SharingBind {
 			return fmt.Errorf("bind-mount %s into a container: %w", s.bindRoot.Dir(), err)
 		}
-		s.runtime.cfg.Log.Info("using volumes because the container engine cannot bind-mount local directories", "reason", err)
+		s.runtime.cfg.Log.Info("using volumes because containers cannot write to local directories", "reason", err)
 		s.bindRoot = nil
 		return nil
 	}
@@ -64,6 +69,40 @@ func (s *site) probeSharing(ctx context.Context) (err error) {
 		err = errors.New("the path refers to a different directory on the engine's host")
 	}
 	return err
+}
+
+// probeWriting verifies that a container with the members' user can write to the disk directory. The engine itself reads it as root, even
+// if it maps the containers' users, as Docker Desktop for Linux does, or shares it read-only, as Lima does. Starting a container is slow,
+// so a success is cached for the engine, the user and the top-level directory.
+func (s *site) probeWriting(ctx context.Context) (err error) {
+	top, _, _ := strings.Cut(strings.TrimPrefix(s.bindRoot.Dir(), "/"), "/")
+	key := sha256.Sum256(fmt.Appendln(nil, s.runtime.Engine(), s.runtime.info.SecurityOptions, s.user(), top))
+	cached := filepath.Join(s.runtime.cfg.CacheDir, "asked", fmt.Sprintf("writes-%x", key))
+	if _, err := os.Stat(cached); err == nil {
+		return nil
+	}
+	const name = "written"
+	spec := containerSpec{
+		name:   s.name("_probe.write"),
+		labels: s.labels(),
+		mounts: []mount.Mount{{Type: mount.TypeBind, Source: s.bindRoot.Dir(), Target: diskMount}},
+		// An image may have no other binary. etcd opens its log, and then rejects the interval (Validate in server/embed/config.go).
+		args:    []string{"--logger=zap", "--log-outputs=" + diskMount + "/" + name, "--heartbeat-interval=0"},
+		offline: true,
+	}
+	defer func() { err = errors.Join(err, s.runtime.discard(ctx, spec.name)) }()
+	probe, err := s.create(ctx, spec)
+	if err != nil {
+		return err
+	}
+	ranErr := s.runtime.startAndWait(ctx, probe.GetContainerID(), io.Discard)
+	if os.Remove(filepath.Join(s.bindRoot.Dir(), name)) != nil {
+		return errors.Join(fmt.Errorf("a container with the user %s cannot write there", s.user()), ranErr)
+	}
+	if err := os.MkdirAll(filepath.Dir(cached), 0o700); err != nil {
+		return err
+	}
+	return os.WriteFile(cached, nil, 0o600)
 }
 
 // removeTimeout limits cleanup requests, which ignore cancellation.
