@@ -68,7 +68,7 @@ func TestActionDownloadsItsRelease(t *testing.T) {
 		"no such platform":  {env: "ACTION_REF=v1.0.0 RUNNER_ARCH=ARM", goIs: "go1.27.5", outputs: "build sum"},
 		"no such release":   {env: "ACTION_REF=v2.0.0", goIs: "go1.27.0", outputs: "build sum"},
 		"branch":            {env: "ACTION_REF=main", goIs: "go1.30.2", outputs: "build sum"},
-		"old Go":            {env: "ACTION_REF=main", goIs: "go1.26.9", outputs: "build sum setup-go previous-toolchain previous-go"},
+		"old Go":            {env: "ACTION_REF=main", goIs: "go1.26.9", outputs: "build sum setup-go previous-toolchain"},
 		"checksum mismatch": {env: "ACTION_REF=v1.0.0-wrong-sum", problem: "does not match"},
 		"no checksums":      {env: "ACTION_REF=v1.0.0-no-sums", problem: "has no SHA256SUMS"},
 		"server error":      {env: "ACTION_REF=v1.0.0-forbidden", problem: "HTTP status 403"},
@@ -98,11 +98,34 @@ func TestActionDownloadsItsRelease(t *testing.T) {
 			}
 			left, err := os.ReadDir(temp)
 			must(t, err)
-			if c.program == "" && len(left) > 0 {
+			if c.program == "" && len(left) > strings.Count(c.outputs, "setup-go") { // the job's PATH is kept for the build
 				t.Errorf("left %v behind", left)
 			} else if c.program != "" && read(t, filepath.Join(temp, "etcd-drill")) != c.program {
 				t.Error("the installed binary is not the released one")
 			}
 		})
+	}
+}
+
+// The runner's own Go shares its directory with a Python that the job has replaced.
+func TestActionKeepsWhatTheJobsPathFinds(t *testing.T) {
+	temp := t.TempDir()
+	for _, tool := range []string{"setup-python/python", "system/python", "system/go", "setup-go/go"} {
+		must(t, os.MkdirAll(filepath.Dir(filepath.Join(temp, tool)), 0o700))
+		must(t, subprocess.WriteProgram(filepath.Join(temp, tool), []byte("#!/bin/sh\necho "+tool+"\n"), 0o700))
+	}
+	cmd := exec.CommandContext(t.Context(), "bash", "-ec", `
+PATH=$RUNNER_TEMP/setup-python:$RUNNER_TEMP/system:$PATH
+../.github/action/install.sh download >&2
+PATH=$RUNNER_TEMP/setup-go:$PATH
+../.github/action/install.sh build >&2
+while read -r dir; do PATH=$dir:$PATH; done <"$GITHUB_PATH"
+python; go`)
+	cmd.Env = []string{
+		"PATH=" + os.Getenv("PATH"), "RUNNER_TEMP=" + temp, "RUNNER_OS=Linux", "RUNNER_ARCH=X64",
+		"GITHUB_OUTPUT=" + temp + "/outputs", "GITHUB_PATH=" + temp + "/path", "GITHUB_ENV=" + temp + "/env",
+	}
+	if out, err := cmd.Output(); err != nil || string(out) != "setup-python/python\nsystem/go\n" {
+		t.Errorf("got %q, %v, want the tools that the job had before", out, err)
 	}
 }

@@ -6,6 +6,7 @@
 set -euo pipefail
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 program=$RUNNER_TEMP/etcd-drill
+previous_path=$RUNNER_TEMP/etcd-drill-path # holds the job's PATH while setup-go runs
 
 fail() {
   echo "::error::$1"
@@ -29,7 +30,7 @@ request_build() {
   if ! (cd / && GOTOOLCHAIN=local go version 2>/dev/null) | grep -Eq ' go1\.(2[7-9]|[3-9][0-9])'; then
     echo "setup-go=true"
     echo "previous-toolchain=${GOTOOLCHAIN:-}"
-    echo "previous-go=$(command -v go)"
+    echo "$PATH" >"$previous_path"
   fi
 }
 
@@ -60,10 +61,27 @@ build() {
   env -u GOROOT GOTOOLCHAIN=auto GOWORK=off GOOS= GOARCH= CGO_ENABLED=0 GOFLAGS=-modcacherw \
     GOMODCACHE="$RUNNER_TEMP/etcd-drill-go/mod" GOCACHE="$RUNNER_TEMP/etcd-drill-go/build" \
     go build -C "$root" -trimpath -buildvcs=false -o "$program" ./cmd/etcd-drill
-  if [[ -n ${PREVIOUS_GO:-} ]]; then # setup-go has put a newer Go in front of it
-    dirname "$PREVIOUS_GO" >>"$GITHUB_PATH"
-    echo "GOTOOLCHAIN=${PREVIOUS_TOOLCHAIN:-}" >>"$GITHUB_ENV" # setup-go has set it to "local"
+  if [[ -e $previous_path ]]; then
+    undo_setup_go "$(<"$previous_path")"
+    rm "$previous_path"
   fi
+}
+
+# undo_setup_go takes the job's earlier PATH. A step can only add directories in front, and the earlier Go may be in /usr/bin, which would
+# then hide other tools. A new directory therefore gets a link to each command that setup-go has hidden.
+undo_setup_go() {
+  local links dirs dir file earlier
+  links=$(mktemp -d "$RUNNER_TEMP/etcd-drill-links-XXXXXX")
+  IFS=: read -ra dirs <<<"${PATH%"$1"}"
+  for dir in "${dirs[@]}"; do
+    for file in "$dir"/*; do
+      if earlier=$(PATH=$1 type -P "${file##*/}") && [[ $earlier != "$(type -P "${file##*/}")" ]]; then
+        ln -sf "$earlier" "$links/${file##*/}"
+      fi
+    done
+  done
+  echo "$links" >>"$GITHUB_PATH"
+  echo "GOTOOLCHAIN=${PREVIOUS_TOOLCHAIN:-}" >>"$GITHUB_ENV" # setup-go has set it to "local"
 }
 
 case ${1:-} in
