@@ -75,9 +75,6 @@ func (m *Member) rememberExit(ctx context.Context) {
 	}
 }
 
-// startNotice is what etcd logs on every start (server/embed/etcd.go, print).
-const startNotice = "starting an etcd server"
-
 // exitLog returns the last n log lines of a process that has exited. They are preceded by a cause that only earlier lines show:
 // exitcause.SignalNotice, because exit code 0 does not show whether a signal caused the exit, or the result of exitcause.StaleSnapshot or
 // exitcause.StartError.
@@ -87,7 +84,7 @@ func (m *Member) exitLog(ctx context.Context, exit Exit, n int) string {
 	if err != nil || strings.Contains(last, exitcause.SignalNotice) {
 		return last
 	}
-	if exit.Code == 0 && strings.LastIndex(log, exitcause.SignalNotice) > strings.LastIndex(log, startNotice) {
+	if exit.Code == 0 && strings.LastIndex(log, exitcause.SignalNotice) > strings.LastIndex(log, exitcause.StartNotice) {
 		return "info: " + exitcause.SignalNotice + "\n...\n" + last
 	}
 	if rejection := exitcause.RejectedFlag(log); rejection != "" {

@@ -6,6 +6,9 @@ import (
 	"strings"
 )
 
+// StartNotice is what etcd logs on every start, once it has accepted its configuration (server/embed/etcd.go, print).
+const StartNotice = "starting an etcd server"
+
 // StartError returns the first error that etcd has logged in its last start, reduced to its level, message and error. It returns "" if
 // there is none, or if etcd has become ready. etcd shuts down after such an error, so the end of the log can show only consequences.
 func StartError(log string) string {
@@ -21,7 +24,7 @@ func startError(lines []string) (index int, message string) {
 			continue
 		}
 		switch {
-		case entry.Msg == "starting an etcd server": // server/embed/etcd.go, print
+		case entry.Msg == StartNotice:
 			return index, message
 		case entry.Msg == "ready to serve client requests":
 			return 0, ""

@@ -100,6 +100,7 @@ type Node struct {
 	WaitErr     error  // returned by Wait
 	EndpointErr error  // returned by Endpoint
 	Client      string // the client URL; a closed port if empty
+	Peer        string // the peer URL
 	OnStart     func()
 	Log         string
 }
@@ -112,6 +113,9 @@ func (n *Node) Start(context.Context) error {
 	return n.StartErr
 }
 
+// Signal implements harness.Node. It has no effect, and fails like Endpoint.
+func (n *Node) Signal(context.Context, harness.Signal) error { return n.EndpointErr }
+
 // Wait implements harness.Node.
 func (n *Node) Wait(ctx context.Context) (harness.Exit, error) {
 	if !n.Exited && n.WaitErr == nil {
@@ -123,7 +127,7 @@ func (n *Node) Wait(ctx context.Context) (harness.Exit, error) {
 
 // Endpoint implements harness.Node.
 func (n *Node) Endpoint(context.Context) (harness.Endpoint, error) {
-	return harness.Endpoint{Client: cmp.Or(n.Client, "http://127.0.0.1:1")}, errors.Join(n.StartErr, n.EndpointErr)
+	return harness.Endpoint{Client: cmp.Or(n.Client, "http://127.0.0.1:1"), Peer: n.Peer}, errors.Join(n.StartErr, n.EndpointErr)
 }
 
 // Logs implements harness.Node.
