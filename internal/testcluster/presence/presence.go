@@ -34,6 +34,32 @@ type Tracker struct {
 	mu       sync.Mutex
 	process  Process
 	follower func(Process)
+	wrong    *Response // the first one, which outlasts a restart
+}
+
+// Response describes a response that has the server's member ID, but the ID of a different cluster.
+type Response struct {
+	Method  string // gRPC method of the request
+	Cluster uint64
+}
+
+// NoteWrongResponse records a response, unless the process is known not to listen. A different process must then have sent it.
+func (t *Tracker) NoteWrongResponse(r Response) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.wrong == nil && t.process.Listens() {
+		t.wrong = &r
+	}
+}
+
+// WrongResponse returns the first response that NoteWrongResponse has recorded, if there is one.
+func (t *Tracker) WrongResponse() (_ Response, found bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.wrong == nil {
+		return Response{}, false
+	}
+	return *t.wrong, true
 }
 
 // Current returns the state.
