@@ -203,3 +203,21 @@ func TestFilesCoverEveryCellOfTheManualsTable(t *testing.T) {
 		}
 	}
 }
+
+// Only a forced cluster reads the Raft configuration that a restore has written, and only until the member saves a Raft snapshot.
+func TestEveryMemberIsForcedDirectlyAfterARestore(t *testing.T) {
+	file := parse(t, "restored-and-forced.yaml")
+	if count := (position{file: file}).number("etcd-flag=snapshot-count="); count < 100_000 {
+		t.Errorf("got a snapshot-count of %d, which the writes can reach", count)
+	}
+	isNoRestart := func(step scenario.Step) bool { return step.Verb != scenario.Inject && step.Verb != scenario.Heal }
+	var survivors []string
+	for i, step := range file.Steps {
+		if step.Method == recovery.RouteForce && (position{file: file, index: i}).last(isNoRestart).Verb == scenario.Restore {
+			survivors = append(survivors, step.Target...)
+		}
+	}
+	if slices.Sort(survivors); !slices.Equal(survivors, []string{"m1", "m2", "m3"}) {
+		t.Errorf("got the survivors %q, want each member", survivors)
+	}
+}

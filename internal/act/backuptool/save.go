@@ -14,6 +14,7 @@
 //   - It removes the voters and learners that its WAL lists (changed-and-forced.yaml).
 //   - It removes those that only its Raft snapshot lists (seed-and-force.yaml). deploy/known-findings.yaml has the releases that keep a
 //     learner.
+//   - It removes the members with which the cluster was restored (restored-and-forced.yaml).
 //   - It works after the first WAL file has been purged (wal.yaml).
 //   - New members can join, and an old member is rejected (every forced cluster).
 //
