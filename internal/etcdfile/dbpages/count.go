@@ -3,6 +3,8 @@ package dbpages
 import (
 	"errors"
 	"hash/maphash"
+	"iter"
+	"slices"
 )
 
 // CountUnleasedKeys counts the keys without a lease that can be read from a database, which may be corrupt. It needs no disk space.
@@ -17,32 +19,39 @@ func CountUnleasedKeys(path string) (int64, error) {
 	defer file.Close()
 	seed := maphash.MakeSeed()
 	keys := map[uint64]struct{}{} // hashes take less memory than keys
-	apply := func(r Record) {
-		if key := maphash.Bytes(seed, r.Key); r.IsPut() && r.Lease == 0 {
-			keys[key] = struct{}{}
-		} else {
-			delete(keys, key)
-		}
-	}
 	err = Guard(func() error {
-		switch current := file.Current(); {
-		case current == nil:
-		case current.KeyRoot == 0:
-			records, _ := current.InlineRecords() // corrupt records do not count
-			for _, r := range records {
-				apply(r)
-			}
-		default:
-			for span := range file.Tree(current.KeyRoot).Spans() {
-				if span.IsHole() {
-					continue
-				}
-				for r := range file.Records(span.Page) {
-					apply(r)
-				}
+		current := file.Current()
+		if current == nil {
+			return nil
+		}
+		for r := range current.Records() {
+			if key := maphash.Bytes(seed, r.Key); r.IsPut() && r.Lease == 0 {
+				keys[key] = struct{}{}
+			} else {
+				delete(keys, key)
 			}
 		}
 		return nil
 	})
 	return int64(len(keys)), err
+}
+
+// Records returns the records of the bucket "key" in order, except for those that are corrupt.
+func (d *Directory) Records() iter.Seq[Record] {
+	if d.KeyRoot == 0 {
+		records, _ := d.InlineRecords()
+		return slices.Values(records)
+	}
+	return func(yield func(Record) bool) {
+		for span := range d.File.Tree(d.KeyRoot).Spans() {
+			if span.IsHole() {
+				continue
+			}
+			for r := range d.File.Records(span.Page) {
+				if !yield(r) {
+					return
+				}
+			}
+		}
+	}
 }

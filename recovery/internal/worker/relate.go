@@ -7,6 +7,8 @@ import (
 	bolt "go.etcd.io/bbolt"
 	"go.etcd.io/etcd/server/v3/storage/mvcc"
 	"go.etcd.io/etcd/server/v3/storage/schema"
+
+	"github.com/etcd-drill/etcd-drill/internal/etcdfile/dbpages"
 )
 
 const (
@@ -45,7 +47,7 @@ func openRecordStore(tx *bolt.Tx) (recordStore, error) {
 	return s, err
 }
 
-// relate compares a bounded number of the records of two databases.
+// relate compares a bounded number of the records of two databases. Either may be an outline (see dbpages.Record.Outline).
 func relate(paths [2]string) (r Relation, err error) {
 	err = viewDatabase(paths[0], func(first *bolt.Tx) error {
 		return viewDatabase(paths[1], func(second *bolt.Tx) error {
@@ -59,7 +61,8 @@ func relate(paths [2]string) (r Relation, err error) {
 			r.Shared = r.Shared || low.sharesOldRecord(high) || high.sharesOldRecord(low)
 			r.Skipped = wasSkippedByBump(low.tx, high.tx) || high.hasUndoneEndOf(low)
 			last, value := low.Cursor().Last()
-			r.Contained = !r.Differs && !r.Skipped && (last == nil && low.revision <= 1 || len(value) > 0 && bytes.Equal(value, high.Get(last)))
+			hasLast := last == nil && low.revision <= 1 || len(value) > 0 && dbpages.SameRecord(value, high.Get(last))
+			r.Contained = hasLast && !r.Differs && !r.Skipped
 			return errors.Join(lowErr, highErr)
 		})
 	})
@@ -77,7 +80,7 @@ func (r *Relation) compareLatest(s, other recordStore) {
 	for seen := 0; key != nil && seen < latestCompared; seen++ {
 		switch found := other.Get(key); {
 		case len(value) == 0: // a bump's placeholder
-		case bytes.Equal(value, found):
+		case dbpages.SameRecord(value, found):
 			r.Shared = true
 		case len(found) > 0 || mvcc.BytesToRev(key).Main > other.compacted:
 			r.Differs = true
@@ -93,7 +96,7 @@ func (s recordStore) sharesOldRecord(other recordStore) bool {
 	records := s.Cursor()
 	key, value := records.First()
 	for seen := 0; key != nil && seen < maxSearched && mvcc.BytesToRev(key).Main <= other.revision; seen++ {
-		if len(value) > 0 && bytes.Equal(value, other.Get(key)) {
+		if len(value) > 0 && dbpages.SameRecord(value, other.Get(key)) {
 			return true
 		}
 		key, value = records.Next()
