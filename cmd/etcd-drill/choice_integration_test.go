@@ -108,8 +108,12 @@ func (l *life) expectCheck(t *testing.T, dir string) {
 	concerns := received.Concerns(time.Now(), false)
 	others := slices.DeleteFunc(slices.Clone(concerns), func(c report.Concern) bool { return c.Kind == report.SeriesStopped })
 	g.Expect(len(concerns) > len(others)).To(Equal(l.isDead), "whether the job has stopped: %v", concerns)
+	sound, _ := l.lastSound()
+	isSameHistory := slices.Contains(newest.store.lineage, sound.store.lineage[len(sound.store.lineage)-1])
 	switch hasEarlierLoss, isOldLoss := l.losses(); {
-	case newest.isSound() || isOldLoss:
+	case newest.store.wasEmptied:
+		g.Expect(others).To(HaveLen(1), "however long ago the cluster was emptied")
+	case newest.isSound() || isOldLoss && isSameHistory:
 		g.Expect(others).To(BeEmpty())
 	case !hasEarlierLoss:
 		g.Expect(others).To(HaveLen(1))
@@ -123,7 +127,7 @@ func (l *life) expectCheck(t *testing.T, dir string) {
 
 func askInspect(t *testing.T, dir string) answer {
 	t.Helper()
-	cmd := program(t, "inspect", dir, "-w", "json")
+	cmd := userCommand(t, "inspect", dir, "-w", "json")
 	cmd.Stderr = t.Output()
 	out, err := cmd.Output()
 	var found inspectJSON

@@ -33,6 +33,7 @@ type modelStore struct {
 	revision, compacted int64
 	lineage             []int // identifies every write that has led to this state
 	hasLostData         bool  // it was emptied or most keys were deleted, and nobody has restored it
+	wasEmptied          bool
 }
 
 func (s modelStore) clone() modelStore {
@@ -129,7 +130,7 @@ func (l *life) drawEvent(isEventful bool) {
 		l.restore(l.random.IntN(3))
 	case l.random.IntN(2) == 0:
 		l.tell("emptied")
-		l.store = modelStore{revision: 1, hasLostData: true}
+		l.store = modelStore{revision: 1, hasLostData: true, wasEmptied: true}
 	default:
 		l.tell("mass deletion")
 		for _, key := range l.keys()[5:] {
@@ -210,6 +211,9 @@ func (l *life) writeBackups(t *testing.T, dir, peerURL string) {
 			g.Expect(err).NotTo(HaveOccurred())
 			data[len(data)-1] ^= 1
 			g.Expect(os.WriteFile(path, data[:[]int{len(data), 12 << 10}[l.random.IntN(2)]], 0o600)).To(Succeed())
+		}
+		if l.random.IntN(2) == 0 {
+			compress(t, path)
 		}
 		g.Expect(os.Chtimes(path, b.saved, b.saved)).To(Succeed())
 	}

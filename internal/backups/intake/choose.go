@@ -28,17 +28,18 @@ type Choice struct {
 	series        []*Backup // those that were usable, oldest first, each with its doubt
 	ambiguity     string    // why alternative could be the newest backup; empty if Newest is certain
 	alternative   *Backup
-	rival         *Backup  // an unusable backup that was taken along with Newest
-	corruptSeries []string // see Received.CorruptSeries
+	rival         *Backup   // an unusable backup that was taken along with Newest
+	uncompared    []*Backup // see findUncompared
+	corruptSeries []string  // see Received.CorruptSeries
 
 	location  string // the directory or the archive, as the user knows it; empty if the backups' names are paths
 	inArchive bool
 }
 
-// Choose examines the result of Backups as Receive examines a directory. Only the offer's Dir, MaxBytes and Worker are used.
+// Choose examines the result of Backups as Receive examines a directory. The offer's Path and Stream are ignored.
 func Choose(ctx context.Context, offer Offer, backups []*Backup) (Choice, error) {
 	u := newUnpacker(ctx, offer)
-	defer removeTrials(backups)
+	defer removeTrials(backups, nil)
 	examined, err := u.examine(backups)
 	if err != nil {
 		return Choice{}, err
@@ -62,18 +63,16 @@ func (u *unpacker) choose(backups []*Backup) (Choice, error) {
 		return c, err
 	}
 	c.series = seriesOf(c.eligible, c.Newest)
-	abandoned, err := judgeSeries(u.ctx, c.series, compared)
+	warnings, err := u.judgeSeries(c.series, compared)
 	if !isUsable(c.Newest) || c.Newest.doubt != nil {
 		suggest(c.series) // verifies the checksums that Decide depends on, while the extracted files exist
 	}
 	if !isUsable(c.Newest) {
 		return c, err
 	}
-	if len(abandoned) > 0 {
-		c.Warnings = append(c.Warnings, fmt.Sprintf("a restore has abandoned writes that are in %s, so %s does not have them",
-			listNames(abandoned), DisplayName(c.Newest.Name)))
-	}
-	if d := c.Newest.doubt; d != nil && !d.isNews {
+	c.uncompared = c.findUncompared()
+	c.Warnings = append(c.Warnings, warnings...)
+	if d := c.Newest.doubt; d != nil && !d.affectsCheck {
 		c.Warnings = append(c.Warnings, d.reason)
 	}
 	return c, err
@@ -81,7 +80,7 @@ func (u *unpacker) choose(backups []*Backup) (Choice, error) {
 
 // isIntact reports whether the backup is usable. It reads the whole file, and makes it unusable if its checksum does not match.
 func (b *Backup) isIntact() bool {
-	if isUsable(b) && blob.HasBadHash(b.db) {
+	if isUsable(b) && (b.hasBadHash || !b.isOutlined && blob.HasBadHash(b.db)) {
 		b.markCorrupt(recovery.ErrBadHash.Error())
 	}
 	return isUsable(b)
@@ -102,7 +101,7 @@ func listNames(backups []*Backup) string {
 // Decide returns the backup to restore. source is the result of checking Newest. If that failed, Newest must have a Problem.
 //
 // Without a refusal, the backup is Newest. A refusal wraps ErrInDoubt or ErrWritesInWAL, and means that the user must specify a file. The
-// backup is then the one to suggest, or nil if each has writes that another lacks.
+// backup is then the one to suggest, or nil if none clearly loses least.
 func (c Choice) Decide(source recovery.Source) (_ *Backup, refusal error) {
 	inDoubt := func(reason string) error { return fmt.Errorf("%w, because %s", ErrInDoubt, reason) }
 	name := DisplayName(c.Newest.Name)
@@ -122,6 +121,9 @@ func (c Choice) Decide(source recovery.Source) (_ *Backup, refusal error) {
 	}
 	if err := c.checkWALs(source); err != nil {
 		return nil, err
+	}
+	if slices.ContainsFunc(c.uncompared, func(b *Backup) bool { return b != c.rival }) {
+		return nil, inDoubt(c.uncomparedReason())
 	}
 	if c.rival != nil {
 		return c.Newest, inDoubt(c.rival.unusableMessage() + ", and may be newer than " + name)

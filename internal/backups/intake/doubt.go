@@ -1,7 +1,6 @@
 package intake
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -14,7 +13,7 @@ type doubtKind int
 
 const (
 	earlierState doubtKind = iota // it has nothing that its reference lacks
-	lostKeys                      // it has lost most of the keys
+	lostKeys                      // it continues an earlier backup, but has lost most of the keys
 	otherHistory                  // nothing shows that it continues an earlier backup
 	unverified                    // the backup command has not accepted it
 )
@@ -27,8 +26,10 @@ type doubt struct {
 	reference *Backup
 	// isReferenceBetter is set if the reference has the lost data, and the cluster has not been used for long since.
 	isReferenceBetter bool
-	// isNews is set if no earlier backup shows this loss. Only then does it affect the result of a check.
-	isNews bool
+	// affectsCheck is set unless the member may have lagged, or an earlier backup of the same history already shows the drop in keys.
+	affectsCheck bool
+	// hasStartedOver is set if the backup is from a cluster that has none of the reference's data.
+	hasStartedOver bool
 }
 
 // seriesOf returns the usable backups, oldest first and ending with newest. It omits a member's backup that is behind the one that another
@@ -51,7 +52,7 @@ func seriesOf(eligible []*Backup, newest *Backup) (series []*Backup) {
 // isInSetOf reports whether a different job took the backup along with a later one.
 func (b *Backup) isInSetOf(later *Backup) bool { return b.job != later.job && b.wasTakenWith(later) }
 
-// isRead reports whether the backup's records are available. An old compressed backup has not been extracted.
+// isRead reports whether the backup's records are available. An old compressed backup may not have been extracted.
 func (b *Backup) isRead() bool { return isUsable(b) && b.db != "" && b.Source.RestorePoint > 0 }
 
 // isUnverified reports whether the backup command has kept the snapshot without verifying it.
@@ -70,14 +71,16 @@ type judge struct {
 	keys     map[*Backup]int64
 	trusted  []*Backup // the backups with writes that are not in doubt, oldest first
 	doubted  []*Backup // the backups since the last trusted one
+	hasGap   bool      // the previous backup has not been read
+	warnings []string
 }
 
-// judgeSeries sets the doubt of each backup in a series. It returns the backups with writes that a restore has abandoned, newest first.
-func judgeSeries(ctx context.Context, series []*Backup, compared *comparisons) (abandoned []*Backup, err error) {
+// judgeSeries sets the doubt of each backup in a series, and returns the warnings about the last one.
+func (u *unpacker) judgeSeries(series []*Backup, compared *comparisons) (warnings []string, err error) {
 	read := slices.DeleteFunc(slices.Clone(series), func(b *Backup) bool { return !b.isRead() })
 	compared.series = read
 	j := judge{compared: compared}
-	if j.keys, err = countKeys(ctx, read); err != nil {
+	if j.keys, err = u.countKeys(read); err != nil {
 		return nil, err
 	}
 	for _, b := range series {
@@ -89,7 +92,12 @@ func judgeSeries(ctx context.Context, series []*Backup, compared *comparisons) (
 		}
 		j.add(b)
 	}
-	return compared.abandoned()
+	abandoned, err := compared.abandoned()
+	if len(abandoned) > 0 {
+		j.warnings = append(j.warnings, fmt.Sprintf("a restore has abandoned writes that are in %s, so %s does not have them",
+			listNames(abandoned), DisplayName(read[len(read)-1].Name)))
+	}
+	return j.warnings, err
 }
 
 // add completes the doubt about a backup, and makes the backup the predecessor of the next one.
@@ -101,11 +109,9 @@ func (j *judge) add(b *Backup) {
 			b.doubt.isReferenceBetter = !b.recorded.hadNoVerdict && !j.wasUsedInDoubt(b)
 		}
 	}
+	j.hasGap = !b.isRead()
 	switch {
-	case !b.isRead():
-		if n := len(j.trusted); n > 0 && !j.trusted[n-1].wasTakenWith(b) { // anything may have happened since
-			j.trusted, j.doubted = nil, nil
-		}
+	case j.hasGap:
 	case b.doubt != nil && len(j.trusted) > 0:
 		j.doubted = append(j.doubted, b)
 	case b.Source.RestorePoint > 1: // an unverified first backup is still evidence about the next one
@@ -114,7 +120,8 @@ func (j *judge) add(b *Backup) {
 	}
 }
 
-// doubtAbout compares a backup with the earlier ones. It returns nil if the backup continues one that is not in doubt.
+// doubtAbout compares a backup with the earlier ones: first its history, and then its number of keys. It returns nil if the backup
+// continues one that is not in doubt.
 func (j *judge) doubtAbout(b *Backup) (*doubt, error) {
 	reference := j.trusted[len(j.trusted)-1]
 	relation, err := j.compared.relate(reference, b)
@@ -122,42 +129,55 @@ func (j *judge) doubtAbout(b *Backup) (*doubt, error) {
 		return nil, err
 	}
 	name, referenceName := DisplayName(b.Name), DisplayName(reference.Name)
-	d := &doubt{reference: reference}
-	switch before, after := j.keys[reference], j.keys[b]; {
-	case relation.Contained && b.Source.RestorePoint < reference.Source.RestorePoint:
+	d := &doubt{reference: reference, affectsCheck: hasForked(relation) || !b.mayLag(reference)}
+	if relation.Contained && b.Source.RestorePoint < reference.Source.RestorePoint {
 		d.kind = earlierState
 		d.reason = fmt.Sprintf("%s is only an earlier state of %s", name, referenceName)
 		d.isReferenceBetter = true
-	case hasLostMost(before, after):
+		d.hasStartedOver = d.affectsCheck && !relation.Shared
+		return d, nil
+	}
+	isRelated, err := j.isRelated(b, reference, relation)
+	before, after := j.keys[reference], j.keys[b]
+	hasDropped := hasLostMost(before, after)
+	if err != nil || isRelated && !hasDropped {
+		return nil, err
+	}
+	// Somebody who has restored the cluster did not want the reference.
+	isSameCluster := relation.Shared && !hasForked(relation) || !relation.Shared && b.isInPlaceOf(reference)
+	d.isReferenceBetter = isSameCluster && (hasDropped || relation.Differs && after < before) && !j.wasUsedInDoubt(b)
+	drop := fmt.Sprintf("the number of keys without a lease has dropped from %d in %s to %d in %s", before, referenceName, after, name)
+	if isRelated {
 		d.kind = lostKeys
-		d.reason = fmt.Sprintf("the number of keys without a lease has dropped from %d in %s to %d in %s", before, referenceName, after, name)
-		// Somebody who has restored the cluster did not want the reference.
-		isSameCluster := relation.Shared && !hasForked(relation) || !relation.Shared && b.isInPlaceOf(reference)
-		d.isReferenceBetter = isSameCluster && !j.wasUsedInDoubt(b)
-	default:
-		if isRelated, err := j.isRelated(b, reference, relation); isRelated || err != nil {
-			return nil, err
-		}
-		d.kind = otherHistory
-		d.reason = fmt.Sprintf("%s does not continue the history of %s", name, referenceName)
-		hasStartedOver := relation.Differs && b.isInPlaceOf(reference)
-		d.isReferenceBetter = hasStartedOver && after < before && !j.wasUsedInDoubt(b)
+		d.reason = drop
+		// A cluster that was emptied looks like one that was restored if its clients repeat their first writes.
+		d.affectsCheck = hasForked(relation) || j.isNewDrop(b)
+		return d, nil
 	}
-	showsLoss := func(earlier *Backup) bool {
-		kind := earlier.doubt.kind
-		return !earlier.isInSetOf(b) && (kind == d.kind || kind == lostKeys || kind == otherHistory)
+	d.kind = otherHistory
+	d.reason = fmt.Sprintf("%s does not continue the history of %s", name, referenceName)
+	if hasDropped {
+		d.reason += ", and " + drop
+		d.affectsCheck = true
 	}
-	d.isNews = !slices.ContainsFunc(j.doubted, showsLoss) && (d.kind == lostKeys || hasForked(relation) || !b.mayLag(reference))
+	d.hasStartedOver = d.affectsCheck && !relation.Shared
 	return d, nil
+}
+
+// isNewDrop reports whether a backup that has lost most of the keys is the first to show that, or has lost most of the remaining ones too.
+func (j *judge) isNewDrop(b *Backup) bool {
+	for _, earlier := range slices.Backward(j.doubted) {
+		if earlier.doubt.kind == lostKeys && !earlier.isInSetOf(b) {
+			return hasLostMost(j.keys[earlier], j.keys[b])
+		}
+	}
+	return true
 }
 
 // isRelated reports whether a backup shares a record with one that is not in doubt. If compaction has left no record to compare, the
 // revisions and members decide.
 func (j *judge) isRelated(b, reference *Backup, relation offline.Relation) (bool, error) {
-	previous := reference
-	if n := len(j.doubted); n > 0 {
-		previous = j.doubted[n-1]
-	}
+	previous := j.predecessorOf(b)
 	if relation.Shared {
 		// With a lower revision, it is an earlier state unless something shows a restore.
 		hasAdvanced := previous.Source.RestorePoint < b.Source.RestorePoint
@@ -168,14 +188,31 @@ func (j *judge) isRelated(b, reference *Backup, relation offline.Relation) (bool
 		return false, err
 	}
 	continues := withPrevious.Shared && !hasForked(withPrevious) || b.continues(previous, withPrevious)
-	if continues && !relation.Differs && b.Source.RestorePoint >= reference.Source.RestorePoint {
+	hadStartedOver := previous.doubt != nil && previous.doubt.hasStartedOver
+	mayContinue := !hadStartedOver && !relation.Differs && b.Source.RestorePoint >= reference.Source.RestorePoint
+	switch {
+	case mayContinue && j.hasGap: // the members may have been replaced in the meantime
+		j.warnings = append(j.warnings, fmt.Sprintf("a loss of data between %s and %s cannot be ruled out, because compaction has left no "+
+			"record to compare. To compare the backups between them too, run `etcd-drill inspect` on the directory",
+			DisplayName(reference.Name), DisplayName(b.Name)))
 		return true, nil
-	}
-	if continues && previous.doubt != nil && previous.doubt.kind == otherHistory { // it has no older records than that one
+	case mayContinue && continues:
+		return true, nil
+	case continues && previous.doubt != nil && previous.doubt.kind == otherHistory: // it has no older records than that one
 		return false, nil
 	}
 	relations, err := j.compared.relateAll(j.trusted, b)
 	return slices.ContainsFunc(relations, func(r offline.Relation) bool { return r.Shared }), err
+}
+
+// predecessorOf returns the last backup that has been judged, except for stray backups of a different cluster than b's.
+func (j *judge) predecessorOf(b *Backup) *Backup {
+	for _, earlier := range slices.Backward(j.doubted) {
+		if !earlier.doubt.hasStartedOver || earlier.SharesMember(b) {
+			return earlier
+		}
+	}
+	return j.trusted[len(j.trusted)-1]
 }
 
 // wasUsedInDoubt reports whether a backup between the last trusted one and b has writes of its own that may be worth keeping.

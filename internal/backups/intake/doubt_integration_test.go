@@ -44,11 +44,16 @@ func TestRestoreChoosesOnlyWithoutDoubt(t *testing.T) {
 		"two corrupt backups":          {series: [][]byte{h.day[0], corrupt(h.day[1]), corrupt(h.day[2])}, want: recovery.ErrBadHash},
 		"corrupt after an empty one":   {series: [][]byte{h.day[0], h.wiped, corrupt(h.twin)}, want: recovery.ErrBadHash},
 		"an empty cluster":             {series: [][]byte{h.day[0], h.wiped}, want: ErrInDoubt, concern: report.Rewound},
-		"still empty":                  {series: [][]byte{h.day[0], h.wiped, h.wiped}, want: ErrInDoubt},
+		"still empty":                  {series: [][]byte{h.day[0], h.wiped, h.wiped}, want: ErrInDoubt, concern: report.Rewound},
 		"an earlier state":             {series: [][]byte{h.day[1], h.day[0]}, want: ErrInDoubt, concern: report.Rewound},
 		"a new history that is ahead":  {series: [][]byte{h.day[0], h.twin}, want: ErrInDoubt, suggested: none, concern: report.InDoubt},
-		"its second backup":            {series: [][]byte{gzipped(t, h.day[0]), h.twin, h.twin}, want: ErrInDoubt, suggested: none},
 		"a different cluster is ahead": {series: [][]byte{h.unrelated, h.day[1]}, want: ErrInDoubt, suggested: none, concern: report.InDoubt},
+		"the second backup of a new history": {
+			series: [][]byte{gzipped(t, h.day[0]), h.twin, gzipped(t, h.twin)}, want: ErrInDoubt, suggested: none, concern: report.InDoubt,
+		},
+		"the second backup of a new history with few keys": {
+			series: [][]byte{h.day[3], h.unrelated, h.unrelated}, want: ErrInDoubt, suggested: none, concern: report.InDoubt,
+		},
 		"a restore that lost most keys": {
 			series: [][]byte{h.day[3], h.restoredOldToken}, want: ErrInDoubt, suggested: none, concern: report.Rewound,
 		},

@@ -2,6 +2,7 @@ package intake
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"slices"
 
@@ -25,19 +26,22 @@ type keyCounter struct {
 }
 
 // countKeys returns the number of keys in each backup of a series, which is sorted oldest first. Counting reads a whole file, so a long
-// series of large backups is sampled, and a loss between two samples is located by bisection. The other backups get their predecessor's
-// number.
-func countKeys(ctx context.Context, series []*Backup) (map[*Backup]int64, error) {
+// series of large backups is sampled unless Offer.CompareAll is set. A loss between two samples is located by bisection, and the other
+// backups get their predecessor's number.
+func (u *unpacker) countKeys(series []*Backup) (map[*Backup]int64, error) {
 	if len(series) < 2 {
 		return nil, nil
 	}
-	c := keyCounter{ctx: ctx, series: series, keys: map[*Backup]int64{}}
+	c := keyCounter{ctx: u.ctx, series: series, keys: map[*Backup]int64{}}
 	budget := maxCountedBytes
 	newest := len(series) - 1
 	later := newest
 	for i, b := range slices.Backward(series) {
 		isSample := i == 0 || newest-i >= sampleSpacing*(newest-later)
-		if budget > 0 || isSample || b.recorded.keys != nil {
+		if u.offer.CompareAll || budget > 0 || isSample || b.recorded.keys != nil {
+			if budget <= 0 {
+				u.showStatus(fmt.Sprintf("counting the keys in %d of %d", len(series)-i, len(series)))
+			}
 			budget -= c.count(b)
 			c.bisect(i, later)
 			later = i
@@ -48,7 +52,7 @@ func countKeys(ctx context.Context, series []*Backup) (map[*Backup]int64, error)
 			c.keys[b] = c.keys[series[i]]
 		}
 	}
-	return c.keys, context.Cause(ctx)
+	return c.keys, context.Cause(u.ctx)
 }
 
 // count counts a backup's keys unless the backup command has, and returns the number of bytes that it has read.

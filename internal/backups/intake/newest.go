@@ -164,9 +164,14 @@ func (b *Backup) mayHideNewer(chosen *Backup, isIntended bool) bool {
 	if !b.isDir {
 		return isIntended && b.Saved.IsZero() && !errors.Is(b.readErr, fs.ErrNotExist)
 	}
-	base := filepath.Base(b.Name)
 	isOlder := !b.Saved.IsZero() && b.Saved.Before(chosen.Saved) && b.Saved.Before(chosen.initialTime.At)
-	return !isOlder && base != "lost+found" && !asideName.MatchString(base)
+	return !isOlder && b.mayHoldBackups()
+}
+
+// mayHoldBackups reports whether a directory that could not be listed could contain eligible backups.
+func (b *Backup) mayHoldBackups() bool {
+	base := filepath.Base(b.Name)
+	return base != "lost+found" && !asideName.MatchString(base)
 }
 
 // eligibleBackups returns the backups that may be chosen. Data directories that were moved aside are eligible only if no other

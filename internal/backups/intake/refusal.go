@@ -53,7 +53,7 @@ func (c Choice) Reference() *Backup {
 	if d := c.Newest.doubt; d != nil {
 		return d.reference
 	}
-	return cmp.Or(c.alternative, c.rival)
+	return cmp.Or(c.alternative, c.rival, cmp.Or(c.uncompared...))
 }
 
 // withCandidates adds the backups that the user can specify to an error, and the command for the suggested one, if any.
@@ -80,6 +80,8 @@ func (c Choice) withCandidates(err error, suggested *Backup, command string) err
 func (c Choice) describe(b *Backup) string {
 	var details []string
 	switch {
+	case slices.Contains(c.uncompared, b):
+		details = append(details, "not compared")
 	case !isUsable(b):
 		details = append(details, "cannot be restored")
 	case b.Source.RestorePoint > 0:
