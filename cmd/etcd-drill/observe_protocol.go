@@ -22,12 +22,11 @@ import (
 func observesCaller(args []string) bool { return len(args) == 2 && args[1] == callerApp }
 
 // chooseTest returns the test that the arguments specify, or nil if there is none, and the context for the observation.
-func (o *observeCommand) chooseTest(cmd *cobra.Command, args []string) (context.Context, *observedTest, error) {
+func (o *observeCommand) chooseTest(cmd *cobra.Command, args []string, folder string) (context.Context, *observedTest, error) {
 	if talk := conversationOf(cmd.Context()); talk != nil {
 		return talk.callerTest(cmd.Context(), cmd.Flags())
 	}
-	test, err := newObservedTest(o.proc, args[1:], o.json())
-	return cmd.Context(), test, err
+	return o.commandTest(cmd.Context(), args[1:], folder)
 }
 
 // callerTest returns the test of "observe URLS -", and a context that is canceled when that test is gone.

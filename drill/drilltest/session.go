@@ -11,6 +11,9 @@ import (
 	"testing"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/act/userscript"
+	"github.com/etcd-drill/etcd-drill/internal/render"
+	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
@@ -56,6 +59,7 @@ type session struct {
 	writesReport bool                  // the drill has started, and will write a report
 
 	busy         sync.Mutex                          // held during a call and during the cleanup; guards the following fields
+	result       report.Report                       // zero until the drill has ended
 	conclude     func(context.Context, ending) error // closes the drill; nil until it is open
 	endMessage   string                              // the result of end
 	suiteFailure error                               // see keepFailure
@@ -159,6 +163,7 @@ func (s *session) release() {
 	for _, release := range slices.Backward(s.releases) {
 		release()
 	}
+	s.logScriptOutput()
 	isExplained := s.failure.Load() != nil
 	err := s.dir.close(isExplained || s.keepsDir.Load() || s.t.Failed())
 	if s.dir.exists() {
@@ -172,6 +177,12 @@ func (s *session) release() {
 	if err != nil {
 		s.t.Error(err)
 	}
+}
+
+// logScriptOutput logs the last lines from the user's scripts after a failure. They are not part of a failure message, which the report
+// may quote.
+func (s *session) logScriptOutput() {
+	_ = render.WriteLines(report.InertWriter{Out: s.t.Output()}, userscript.FailureOutput(s.result)) // a test's log does not fail
 }
 
 // write logs text without the source position that t.Log would add.

@@ -9,6 +9,7 @@
 //   - interrupt kills a restore or a member at a file operation.
 //   - readiness waits for a leader and the first write.
 //   - application, apiserver and userscript run the user's application, a kube-apiserver, and the user's scripts and game days.
+//   - supervisor stops every process of such a script.
 //   - hostguard keeps those scripts from reaching real hosts and this machine's own etcd.
 //   - observe writes to a cluster that the user has started for a drill, and follows its outages.
 //

@@ -16,7 +16,7 @@ func (f Folder) RemoveNeedlessLogs(r report.Report) error {
 		return nil
 	}
 	var errs []error
-	for _, log := range []string{f.RunbookLog(), f.BackupLog(), f.RestoreLog()} {
+	for _, log := range []string{f.RunbookLog(), f.BackupLog(), f.RestoreLog(), f.VerifyLog()} {
 		if err := os.Remove(log); !errors.Is(err, fs.ErrNotExist) {
 			errs = append(errs, err)
 		}

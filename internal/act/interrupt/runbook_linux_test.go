@@ -1,8 +1,6 @@
 package interrupt
 
 import (
-	"context"
-	"os/exec"
 	"path/filepath"
 	"testing"
 )
@@ -17,13 +15,13 @@ func TestRunbookMustRestoreInsideTheHostDirectories(t *testing.T) {
 		`--data-dir "$DATA" --wal-dir "$OUTSIDE"`:       "",
 		`--data-dir "$DATA" --wal-dir="$DATA/../../.."`: "",
 	} {
-		f := &Finder{WorkDir: t.TempDir(), Site: fakeSite{run: func(_ context.Context, command *exec.Cmd) error { return command.Run() }}}
+		f := &Finder{WorkDir: t.TempDir()}
 		runbook := Runbook{
 			// A shell that stops itself takes the place of etcd.
 			Command: []string{"/bin/bash", "-c", `exec -a etcd /bin/bash -c 'kill -STOP $$' - --name m1 ` + flags + ` >&- 2>&- &`},
 			Log:     filepath.Join(t.TempDir(), "log"),
-			Environment: func(tempDir, hostsDir string) ([]string, error) {
-				return []string{markerVariable + "=" + tempDir, "DATA=" + hostsDir + "/m1/data", "OUTSIDE=" + t.TempDir()}, nil
+			Environment: func(_, hostsDir string) ([]string, error) {
+				return []string{"DATA=" + hostsDir + "/m1/data", "OUTSIDE=" + t.TempDir()}, nil
 			},
 		}
 		members := []Member{{Name: "m1"}}

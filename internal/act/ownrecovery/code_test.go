@@ -3,9 +3,6 @@ package ownrecovery
 import (
 	"context"
 	"errors"
-	"fmt"
-	"os/exec"
-	"path/filepath"
 	"runtime"
 	"strings"
 	"testing"
@@ -46,22 +43,14 @@ func TestCallDoesNotBlameCodeThatWasInterrupted(t *testing.T) {
 	}
 }
 
-// hangingRunner writes a line of output, and then waits to be stopped.
-type hangingRunner struct{}
-
-func (hangingRunner) RunProgram(ctx context.Context, command *exec.Cmd) error {
-	_, err := fmt.Fprintln(command.Stdout, "downloading")
-	<-ctx.Done()
-	return errors.Join(err, ctx.Err())
-}
-
-func TestATimeoutQuotesTheOutputOfACommand(t *testing.T) {
-	code := Command[RestoreRequest]("restore.sh", func(context.Context, string) (userscript.Script, error) {
-		return userscript.Script{Site: hangingRunner{}, Command: []string{"restore.sh"}, Log: filepath.Join(t.TempDir(), "log")}, nil
+func TestAStoppedCommandKeepsItsError(t *testing.T) {
+	ctx, cancel := context.WithCancelCause(t.Context())
+	err := runScript(ctx, userscript.Script{
+		Command: []string{"/bin/sh", "-c", "echo Error: no leader; echo ::step::wait; exec sleep 1000"},
+		Step:    func(string) { cancel(errors.New("it did not finish")) },
 	})
-	const want = "it did not finish within 1ms; last output: downloading"
-	if err := code.Call(t.Context(), time.Millisecond, "", RestoreRequest{}); !errors.As(err, new(CodeError)) || err.Error() != want {
-		t.Errorf("got %v, want the CodeError %q", err, want)
+	if want := "it did not finish; last output: Error: no leader"; err == nil || err.Error() != want {
+		t.Errorf("got %v, want %q", err, want)
 	}
 }
 

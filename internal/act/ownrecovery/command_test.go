@@ -2,41 +2,26 @@ package ownrecovery
 
 import (
 	"context"
-	"errors"
-	"os/exec"
 	"path/filepath"
-	"strings"
 	"testing"
 	"time"
 
-	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/act/userscript"
 )
-
-// directRunner runs a command without a guard.
-type directRunner struct{}
-
-func (directRunner) RunProgram(_ context.Context, command *exec.Cmd) error {
-	err := command.Run()
-	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
-		return &harness.ExitError{Code: exit.ExitCode()}
-	}
-	return err
-}
 
 // callShell calls a restore command that consists of the given lines.
 func callShell(t *testing.T, log, lines string) error {
 	t.Helper()
 	code := Command[RestoreRequest]("restore.sh", func(context.Context, string) (userscript.Script, error) {
-		return userscript.Script{Site: directRunner{}, Command: []string{"/bin/sh", "-c", lines}, Log: log}, nil
+		return userscript.Script{Command: []string{"/bin/sh", "-c", lines}, Log: log}, nil
 	})
 	return code.Call(t.Context(), time.Hour, "", RestoreRequest{})
 }
 
-func TestALongLineDoesNotDisplaceTheLastOne(t *testing.T) {
-	err := callShell(t, filepath.Join(t.TempDir(), "log"), "printf '%0999d\\n' 0; echo no such bucket; exit 1")
-	if outcome(err) != "FAILED" || !strings.HasSuffix(err.Error(), "no such bucket") {
-		t.Errorf("got %v, want the last line", err)
+func TestAnErrorQuotesNoOutputOfTheScript(t *testing.T) {
+	err := callShell(t, filepath.Join(t.TempDir(), "log"), "set -x; echo Error: expected sha256; : made-up; exit 1")
+	if outcome(err) != "FAILED" || err.Error() != "exit code 1; last output: Error: expected sha256" {
+		t.Errorf("got %v, want only etcdutl's error", err)
 	}
 }
 

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -18,7 +17,6 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 	"github.com/etcd-drill/etcd-drill/internal/sys/loopback"
 	"github.com/etcd-drill/etcd-drill/internal/sys/needs"
-	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
 // testReadyTimeout gives WaitForeground a grace period of 300 ms.
@@ -26,10 +24,10 @@ const testReadyTimeout = 900 * time.Millisecond
 
 var errRunbookExited = errors.New("the runbook exited")
 
-// startRunbook starts a runbook in dir, and returns its mark. If the runbook exits with code 7, the context's cause is errRunbookExited.
+// startRunbook starts a runbook in dir, and returns its host. If the runbook exits with code 7, the context's cause is errRunbookExited.
 //
 // The command "etcd server" stands in for a member, and "etcd relay" for one that logs the lines in a named pipe.
-func startRunbook(t *testing.T, dir, interpreter, text string) (_ context.Context, mark string) {
+func startRunbook(t *testing.T, dir, interpreter, text string) (context.Context, *Host) {
 	t.Helper()
 	needs.Tool(t, interpreter)
 	err := errors.Join(
@@ -41,34 +39,27 @@ func startRunbook(t *testing.T, dir, interpreter, text string) (_ context.Contex
 	if err != nil {
 		t.Fatal(err)
 	}
-	mark = "MARK_OF_A_TEST=" + dir
 	limited, cancel := context.WithTimeout(t.Context(), time.Minute)
 	t.Cleanup(cancel)
 	ctx, stop := context.WithCancelCause(limited)
-	command := exec.CommandContext(ctx, interpreter, "runbook")
-	command.Dir = dir
-	command.Env = append(os.Environ(), mark, "PATH="+dir+":"+os.Getenv("PATH"))
-	subprocess.SetProcessGroup(command)
-	err = command.Start()
-	if err != nil {
-		stop(err)
-		t.Fatal(err)
-	}
+	script := shellScript(t, "")
+	script.Command = []string{interpreter, "runbook"}
+	script.Dir = dir
+	script.Env = []string{"PATH=" + dir + ":" + os.Getenv("PATH")}
 	go func() {
-		if err := command.Wait(); command.ProcessState.ExitCode() != 7 {
+		if result, err := script.Run(ctx); result.Code() != 7 {
 			stop(err)
 		}
 		stop(errRunbookExited)
 	}()
-	t.Cleanup(func() { _ = KillAll(context.WithoutCancel(ctx), mark) }) // the test's result is already known
-	return ctx, mark
+	return ctx, script.Host
 }
 
 // watchRunbook starts a runbook and returns the result of WaitForeground.
 func watchRunbook(t *testing.T, interpreter, text string, endpoints []string, writable <-chan struct{}) error {
 	t.Helper()
-	ctx, mark := startRunbook(t, t.TempDir(), interpreter, text)
-	return WaitForeground(ctx, mark, endpoints, writable, testReadyTimeout)
+	ctx, host := startRunbook(t, t.TempDir(), interpreter, text)
+	return WaitForeground(ctx, host, endpoints, writable, testReadyTimeout)
 }
 
 func alreadyWritable() <-chan struct{} {
@@ -132,11 +123,11 @@ func TestWrapperThatWakesUpIsNotBlocked(t *testing.T) {
 	if err := syscall.Mkfifo(lines, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	ctx, mark := startRunbook(t, dir, "bash", "while read line; do :; done < <(exec etcd relay)")
+	ctx, host := startRunbook(t, dir, "bash", "while read line; do :; done < <(exec etcd relay)")
 	var period blockedPeriod
 	awaitPeriod := func(name string, running bool) {
 		err := await.Until(ctx, await.Condition{Name: name}, func(ctx context.Context) error {
-			if state := blockedByEtcd(ctx, mark); state == nil || (period.update(state) > 0) != running {
+			if state := blockedByEtcd(ctx, host.running()); state == nil || (period.update(state) > 0) != running {
 				return fmt.Errorf("the state is %v", state)
 			}
 			return nil

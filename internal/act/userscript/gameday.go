@@ -13,6 +13,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
+	"github.com/etcd-drill/etcd-drill/internal/sys/secret"
 )
 
 // Game describes a game day in progress to its players.
@@ -48,7 +49,7 @@ func SaveCommands(gameDir, runDir string) ([]PlayerCommand, error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil // no player has joined
 	}
-	history = []byte(masker(nil, nil, nil).Mask(string(history)))
+	history = []byte(new(secret.Masker).Learn(os.Environ(), nil).Mask(string(history)))
 	if err == nil {
 		err = os.WriteFile(filepath.Join(runDir, commandsFile), history, 0o600)
 	}

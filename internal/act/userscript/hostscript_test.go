@@ -31,14 +31,14 @@ func guardedScript(t *testing.T, guard *HostGuard, role hostguard.Role, lines st
 			t.Fatal(err)
 		}
 	}
-	host := &Host{RunID: rand.Text(), Guard: []string{"/bin/sh", "-c", "read -r line"}}
+	host := &Host{RunID: rand.Text()}
 	t.Cleanup(func() {
 		if err := errors.Join(host.Close(t.Context()), guard.Close()); err != nil {
 			t.Error(err)
 		}
 	})
 	return Script{
-		Site:     host,
+		Host:     host,
 		Command:  []string{filepath.Join(dir, "script.sh")},
 		Env:      []string{"PATH=" + dir, "DRILL_ENDPOINTS=http://m1.invalid:1"},
 		Dir:      dir,
@@ -75,11 +75,11 @@ func TestStandIns(t *testing.T) {
 	} {
 		t.Run(lines, func(t *testing.T) {
 			script := guardedScript(t, &HostGuard{rule: rule}, want.role, lines)
-			code, err := script.Run(t.Context())
+			result, err := script.Run(t.Context())
 			called, _ := os.ReadFile(filepath.Join(script.Dir, "called")) // absent if nothing was called
-			isExpected := want.refused && errors.Is(err, hostguard.ErrRefused) || !want.refused && err == nil && code == 0
+			isExpected := want.refused && errors.Is(err, hostguard.ErrRefused) || !want.refused && err == nil && result.Success()
 			if !isExpected || strings.TrimSpace(string(called)) != want.called {
-				t.Errorf("got code %d, error %v and calls %q; want %+v", code, err, called, want)
+				t.Errorf("got code %d, error %v and calls %q; want %+v", result.Code(), err, called, want)
 			}
 		})
 	}

@@ -5,7 +5,6 @@ import (
 	"bytes"
 	"errors"
 	"os"
-	"slices"
 	"syscall"
 
 	"github.com/etcd-drill/etcd-drill/internal/sys/secret"
@@ -67,11 +66,6 @@ func readLine(r *bufio.Reader) (line string, truncated, hasEndMark bool, err err
 
 // lastBytes returns the last n bytes of data, or all of data if it is shorter.
 func lastBytes(data []byte, n int) []byte { return data[max(len(data)-n, 0):] }
-
-// masker returns the Masker for the output of a command, which may also inherit this process's environment.
-func masker(command, env, secrets []string) *secret.Masker {
-	return new(secret.Masker).Learn(slices.Concat(os.Environ(), env), command, secrets...)
-}
 
 // markTruncated marks a masked line as truncated. It also removes the end of the line, because a secret that was cut in half
 // there is not recognized by the masker.

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/secret"
 )
 
 func TestLogIsBounded(t *testing.T) {
@@ -18,10 +20,10 @@ func TestLogIsBounded(t *testing.T) {
 	} {
 		var stepBytes atomic.Int64
 		script := shellScript(t, "echo first; "+lines+"; printf last")
-		script.Masker = masker(nil, nil, []string{"hunter2hunter2"})
+		script.Masker = new(secret.Masker).Learn(nil, nil, "hunter2hunter2")
 		script.Step = func(name string) { stepBytes.Add(int64(len(name))) }
-		if code, err := script.Run(t.Context()); code != 0 || err != nil {
-			t.Fatalf("%s: got exit code %d, %v; want 0", name, code, err)
+		if got, err := script.Run(t.Context()); !got.Success() || err != nil {
+			t.Fatalf("%s: got exit code %d, %v; want 0", name, got.Code(), err)
 		}
 		data, err := os.ReadFile(script.Log)
 		if err != nil {

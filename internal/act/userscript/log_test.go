@@ -10,8 +10,8 @@ import (
 // buffer, or of maxLineBytes.
 func TestRunReturnsAfterLongUnterminatedLine(t *testing.T) {
 	for _, length := range []string{"4080", "4095", "8163", "8190", "8191", "8192", "12287"} {
-		if code, err := shellScript(t, "head -c "+length+` /dev/zero | tr '\0' x`).Run(t.Context()); code != 0 || err != nil {
-			t.Errorf("%s bytes: got exit code %d, %v; want 0", length, code, err)
+		if got, err := shellScript(t, "head -c "+length+` /dev/zero | tr '\0' x`).Run(t.Context()); !got.Success() || err != nil {
+			t.Errorf("%s bytes: got exit code %d, %v; want 0", length, got.Code(), err)
 		}
 	}
 }

@@ -290,8 +290,8 @@ func (s Script) RunTruncated(ctx context.Context, store Store) (tried bool, err 
 		return false, err
 	}
 	s.Command = WithFileSizeLimit(s.Command)
-	code, err := s.Run(ctx)
-	if err != nil || code != 0 {
+	result, err := s.Run(ctx)
+	if err != nil || !result.Success() {
 		return true, err
 	}
 	written, err := store.writtenFiles(ctx, before)

@@ -1,36 +1,33 @@
-// Package userscript runs the user's scripts against a test cluster: backup commands, runbooks and --verify scripts. It also prepares
-// their environment, and the environment, hints and solution for a game day.
+// Package userscript runs the user's programs: runbooks, backup and restore commands, --verify and --app scripts, and the commands of
+// observe and backup --upload. Script.Run is the only runner, and Kind lists the differences between them. The package also prepares their
+// environment, and the environment, hints and solution for a game day.
 package userscript
 
 import (
-	"bufio"
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"os"
-	"os/exec"
-	"path/filepath"
+	"runtime"
 	"slices"
-	"strings"
-	"sync"
+	"time"
 
-	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/act/supervisor"
+	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdarch"
 	"github.com/etcd-drill/etcd-drill/internal/sys/secret"
 )
 
-// Runner is a capability.Workplace or a *Host.
-type Runner interface {
-	RunProgram(ctx context.Context, command *exec.Cmd) error
-}
-
-// Script is a runbook, a backup command or a restore command, with its environment.
+// Script is a user's program with its environment.
 type Script struct {
-	Site    Runner
+	Kind Kind
+	// Host keeps the script's background processes. A Command has none.
+	Host    *Host
 	Command []string // the executable and its arguments
-	Env     []string
-	Dir     string // the working directory
-	// Log is the file to which the output is appended. Only the beginning and the end of a large log are kept.
+	Env     []string // in addition to the inherited variables
+	Dir     string   // the working directory, or "" for that of this process
+	// Scratch is a directory on the disk that the test gives the script, or "". Result.Limit is set if that disk has been full.
+	Scratch string
+	// Log is the file to which the output is appended, or "". Only the beginning and the end of a large log are kept.
 	Log string
 	// Masker is the run's, or nil. It masks the output, and learns the secrets of the command and its environment.
 	Masker *secret.Masker
@@ -38,111 +35,99 @@ type Script struct {
 	StandIns StandIns
 	// Step, if not nil, is called with the name of each step that the script announces, up to maxSteps times.
 	Step func(name string)
-
-	// tail, if not nil, also receives the output until the script has exited.
-	tail *tailWriter
+	// The standard streams of a Command. A nil file is /dev/null.
+	Stdin  *os.File
+	Stdout *os.File
+	Stderr *os.File
 }
 
-const (
-	// stepMark starts a line in which a script announces its next step.
-	stepMark = "::step::"
-	// maxSteps and maxStepRunes limit the size of the steps in the report.
-	maxSteps     = 1000
-	maxStepRunes = 200
-	// endMark is written to a script's output pipe after the script has exited, to show when all of its output has been read. EOF cannot
-	// show this, because the script's background processes keep the pipe open. No script prints this by accident.
-	endMark = "\x00end of the script's output\x00\n"
-)
+// outputGrace is how long a Check's children may keep running after it has exited, for example to let tee finish.
+const outputGrace = time.Second
 
-// Run runs the script and returns its exit code once its output is in the log. Its children keep running until s.Site is closed. When
-// the context is done, the script is stopped and the error is the context's cause. A refusal stops it too, and is then the error.
-func (s Script) Run(ctx context.Context) (code int, err error) {
+// Run runs the script, and returns once it has exited and its output is in the log. A non-zero exit code is not an error.
+//
+// When the context is done, all of the script's processes get SIGTERM, and SIGKILL after supervisor.Grace. The error is then the context's
+// cause, and the result is still valid. A refusal stops the script too, and is then the error.
+func (s Script) Run(ctx context.Context) (result Result, err error) {
 	err = s.StandIns.around(ctx, s.Command, s.Env, func(ctx context.Context, env []string) (err error) {
 		s.Env = env
-		code, err = s.run(ctx)
+		result, err = s.run(ctx)
 		return err
 	})
-	return code, err
+	return result, err
 }
 
-func (s Script) run(ctx context.Context) (code int, err error) {
-	output, logDone, err := s.openOutput()
-	if err != nil {
-		return 0, err
+func (s Script) run(ctx context.Context) (result Result, err error) {
+	if ctx.Err() != nil {
+		return Result{}, context.Cause(ctx)
 	}
-	defer func() { err = errors.Join(err, output.Close()) }()
-	command := exec.CommandContext(ctx, s.Command[0], s.Command[1:]...) //nolint:gosec // running the user's command is the purpose
-	command.Env = s.Env
-	command.Dir = s.Dir
-	command.Stdout = output
-	command.Stderr = output
-	err = s.Site.RunProgram(ctx, command)
-	if _, writeErr := output.WriteString(endMark); writeErr == nil {
-		<-logDone
+	rules := s.Kind.rules()
+	var output *capture
+	if !rules.isDirect {
+		if output, err = s.startCapture(); err != nil {
+			return Result{}, err
+		}
+		s.Stdout = output.pipe
+		s.Stderr = output.pipe
 	}
-	if exitErr, ok := errors.AsType[*harness.ExitError](err); ok {
-		return exitErr.Code, nil
+	fullDisk := watchDisk(ctx, s.Scratch)
+	result.Exit, err = s.execute(ctx)
+	if output != nil {
+		result.output, result.Steps = output.finish()
 	}
-	if err != nil {
-		return 0, fmt.Errorf("run %s: %w", filepath.Base(s.Command[0]), err)
-	}
-	return 0, nil
+	result.Limit = cmp.Or(fullDisk(), result.loggedLimit(rules))
+	return result, err
 }
 
-// RunWithOutput is like Run, and also returns the end of this script's masked output. The log may have the output of earlier scripts too,
-// or nothing if the disk is full.
-func (s Script) RunWithOutput(ctx context.Context) (code int, output []byte, err error) {
-	s.tail = &tailWriter{limit: keptLogBytes}
-	code, err = s.Run(ctx)
-	return code, s.tail.data, err
+// execute starts the script and waits for it. It then deals with the background processes.
+func (s Script) execute(ctx context.Context) (supervisor.Exit, error) {
+	program, err := s.start()
+	if err != nil {
+		return supervisor.Exit{}, err
+	}
+	keepRunning := context.AfterFunc(ctx, program.Terminate)
+	exit, err := s.Host.wait(program)
+	if !keepRunning() || err != nil {
+		if err = errors.Join(err, program.Stop()); err != nil {
+			return exit, errors.Join(context.Cause(ctx), err)
+		}
+		return exit, context.Cause(ctx)
+	}
+	switch s.Kind.rules().background {
+	case untilClose:
+		return exit, nil
+	case untilExit:
+		select {
+		case <-program.Done():
+		case <-time.After(outputGrace):
+		}
+	case unlimited: // the supervisor has already let go
+	}
+	return exit, program.Stop()
 }
 
-// openOutput returns a pipe whose lines go to the log. The pipe is read until the last process closes it, because members that the script
-// started in the background also write to it, and would die without a reader. logDone is closed once endMark has been read.
-func (s Script) openOutput() (output *os.File, logDone <-chan struct{}, err error) {
-	log, err := os.OpenFile(s.Log, os.O_CREATE|os.O_RDWR|os.O_APPEND, 0o600)
+// start starts the script below a supervisor.
+func (s Script) start() (*supervisor.Program, error) {
+	null, err := os.OpenFile(os.DevNull, os.O_RDWR, 0)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	reader, writer, err := os.Pipe()
-	if err != nil {
-		return nil, nil, errors.Join(err, log.Close())
+	defer null.Close() //nolint:errcheck // nothing is written here
+	rules := s.Kind.rules()
+	env := s.Kind.Inherited(os.Environ())
+	if rules.startsEtcd {
+		env = append(env, etcdarch.Environment(runtime.GOARCH)...)
 	}
-	done := make(chan struct{})
-	signalDone := sync.OnceFunc(func() { close(done) })
-	go func() {
-		defer signalDone()
-		defer log.Close()    //nolint:errcheck // the verdict does not depend on the log
-		defer reader.Close() //nolint:errcheck // read-only
-		s.copyLines(log, bufio.NewReader(reader), signalDone)
-	}()
-	return writer, done, nil
-}
-
-// copyLines copies the output to the log until EOF. It reports steps, and calls onEndMark when it reads endMark.
-func (s Script) copyLines(log *os.File, output *bufio.Reader, onEndMark func()) {
-	mask := cmp.Or(s.Masker, new(secret.Masker)).Learn(slices.Concat(os.Environ(), s.Env), s.Command)
-	lines := mask.NewOutput()
-	for steps := 0; ; {
-		line, truncated, hasEndMark, err := readLine(output)
-		line = lines.Mask(line)
-		if truncated {
-			line = markTruncated(line, mask)
-		}
-		_ = appendBounded(log, line) // a full disk stops the drill elsewhere
-		if s.tail != nil {
-			_, _ = s.tail.Write([]byte(line)) // never fails
-		}
-		if hasEndMark {
-			s.tail = nil // its reader may continue
-			onEndMark()
-		}
-		if step, ok := strings.CutPrefix(strings.TrimSpace(line), stepMark); ok && s.Step != nil && steps < maxSteps {
-			steps++
-			s.Step(fmt.Sprintf("%.*s", maxStepRunes, strings.TrimSpace(step)))
-		}
-		if err != nil {
-			return
-		}
+	env = slices.Concat(env, s.Env)
+	if s.Host != nil {
+		env = append(env, s.Host.Mark())
 	}
+	return supervisor.Start(supervisor.Request{
+		Args:      s.Command,
+		Env:       env,
+		Dir:       s.Dir,
+		UsesShell: rules.isDirect,
+		Detaches:  rules.background == unlimited,
+		KillsEtcd: rules.startsEtcd,
+	}, cmp.Or(s.Stdin, null), cmp.Or(s.Stdout, null), cmp.Or(s.Stderr, null))
 }

@@ -3,6 +3,7 @@ package exitcause
 import (
 	"bufio"
 	"encoding/json"
+	"io"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -10,26 +11,35 @@ import (
 	"strings"
 )
 
-// maxFatalLines limits the result of FatalLines.
+// maxFatalLines limits the result of FatalMessages.
 const maxFatalLines = 2
 
-// FatalLines returns the last lines in a log file that explain why etcd exited, each prefixed with the file's name. These are log entries
-// at level fatal or panic, and crash messages from the Go runtime. If there are none, it returns the last errors from etcdctl and etcdutl,
-// and the lines with which etcd rejects a flag.
-func FatalLines(path string) (fatal []string) {
+// FatalLines returns the FatalMessages of a log file, each prefixed with the file's name.
+func FatalLines(path string) (lines []string) {
 	file, err := os.Open(path)
 	if err != nil {
 		return nil
 	}
 	defer file.Close() //nolint:errcheck // read-only
+	for _, message := range FatalMessages(file) {
+		lines = append(lines, filepath.Base(path)+": "+message)
+	}
+	return lines
+}
+
+// FatalMessages returns the last lines in a log that explain why etcd exited. These are log entries at level fatal or panic, and crash
+// messages from the Go runtime. If there are none, it returns the last errors from etcdctl and etcdutl, and the lines with which etcd
+// rejects a flag.
+func FatalMessages(log io.Reader) (fatal []string) {
 	var toolErrors []string
-	for lines := bufio.NewReader(file); err == nil; {
+	var err error
+	for lines := bufio.NewReader(log); err == nil; {
 		var line string
 		line, err = lines.ReadString('\n')
 		if text := fatalMessage(line); text != "" {
-			fatal = append(fatal, filepath.Base(path)+": "+text)
+			fatal = append(fatal, text)
 		} else if strings.HasPrefix(line, "Error: ") || flagError.MatchString(line) {
-			toolErrors = append(toolErrors, filepath.Base(path)+": "+strings.TrimSpace(line))
+			toolErrors = append(toolErrors, strings.TrimSpace(line))
 		}
 	}
 	if len(fatal) == 0 {

@@ -1,11 +1,9 @@
 package exitcause
 
 import (
-	"bufio"
 	"errors"
 	"fmt"
 	"math"
-	"os"
 	"slices"
 	"strings"
 	"syscall"
@@ -144,22 +142,6 @@ func LimitOrFullDisk(output string) External {
 		}
 	}
 	return Limit(output)
-}
-
-// LimitInLog calls Limit for each line of a log file and returns the first result. It finds none if no line shows a resource limit, or
-// if the file cannot be read.
-func LimitInLog(path string) External {
-	file, err := os.Open(path)
-	if err != nil {
-		return External{}
-	}
-	defer file.Close() //nolint:errcheck // read-only
-	for lines := bufio.NewScanner(file); lines.Scan(); {
-		if limit := Limit(lines.Text()); limit.Found() {
-			return limit
-		}
-	}
-	return External{}
 }
 
 // ExplainLimit prefixes an error with the resource limit that caused it, and adds the remedy for a full disk. It returns other

@@ -1,5 +1,5 @@
-// Package faultcommand implements the hidden commands that inject faults from a separate process or container, and the guard of a user's
-// script. Every binary that calls linked.Main has them, including a user's test binary.
+// Package faultcommand implements the hidden commands that inject faults from a separate process or container. Every binary that calls
+// linked.Main has them, including a user's test binary.
 package faultcommand
 
 import (
@@ -10,7 +10,6 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/internal/sys/faultydisk"
 	"github.com/etcd-drill/etcd-drill/internal/sys/packets"
-	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 	"github.com/etcd-drill/etcd-drill/internal/sys/tcpproxy"
 )
 
@@ -21,7 +20,6 @@ const (
 	Unmount     = "__unmount"      // the mount's name
 	Touch       = "__touch"        // the directory in which to create and remove an entry
 	Latency     = "__latency"      // the address to listen on, and the server's address
-	Guard       = "__guard"        // the process group of a user's script, to kill if etcd-drill dies
 )
 
 // Run runs the command that args specify, without the binary's name. It returns false if they specify none of these commands.
@@ -39,7 +37,6 @@ func Run(ctx context.Context, args []string, in io.Reader, out io.Writer) (found
 		Unmount:            {1, func() error { return faultydisk.Unmount(args[1]) }},
 		Touch:              {1, func() error { return touch(args[1]) }},
 		Latency:            {2, func() error { return tcpproxy.Serve(ctx, args[1], args[2], in, out) }},
-		Guard:              {1, func() error { return subprocess.ServeGuard(args[1], in) }},
 	}[args[0]]
 	if !found {
 		return false, nil

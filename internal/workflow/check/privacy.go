@@ -52,7 +52,7 @@ func (c *backupCheck) blameTLS(failure string, logs ...[]byte) error {
 // runUserCheck runs the user's check, which has no verdict if it fails after a rejected handshake.
 func (c *backupCheck) runUserCheck(ctx context.Context) {
 	c.RunUserCheck(ctx)
-	c.ExcuseUserCheck(func(failure string, output []string) error {
+	c.ExcuseUserCheck(func(failure string) error {
 		var logs [][]byte
 		for _, m := range c.Recovery.Restored.Members() {
 			_, _ = m.Health(ctx) // a member logs a rejection after it has sent it, so let it catch up
@@ -62,7 +62,7 @@ func (c *backupCheck) runUserCheck(ctx context.Context) {
 				_ = log.Close() // read-only
 			}
 		}
-		return c.blameTLS(failure, slices.Concat(logs, c.runbookLogs(), [][]byte{fmt.Append(nil, output)})...)
+		return c.blameTLS(failure, slices.Concat(logs, c.runbookLogs(), [][]byte{endOfFile(c.Drill.Folder().VerifyLog())})...)
 	})
 }
 

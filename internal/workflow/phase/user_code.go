@@ -16,7 +16,6 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/internal/sys/filetree"
 	"github.com/etcd-drill/etcd-drill/internal/sys/secret"
-	"github.com/etcd-drill/etcd-drill/internal/testcluster/faultcommand"
 )
 
 // Credentials returns the credentials with which the user's scripts reach the members.
@@ -92,10 +91,25 @@ func (d *Drill) StandIns(role hostguard.Role, endpoints ...string) userscript.St
 	return userscript.StandIns{Guard: d.hostGuard, Role: role, WorkDir: d.run.WorkDir(), Endpoints: endpoints}
 }
 
-// ScriptHost returns the host on which a scenario's backup and restore commands run. Close stops their processes.
+// ScriptHost returns the host on which runbooks, backup commands and restore commands run. Close stops their processes.
 func (d *Drill) ScriptHost() *userscript.Host {
+	d.mu.Lock()
+	defer d.mu.Unlock()
 	if d.scriptHost == nil {
-		d.scriptHost = &userscript.Host{RunID: d.run.ID(), Guard: []string{d.opts.Embedded, faultcommand.Guard}}
+		d.scriptHost = &userscript.Host{RunID: d.run.ID()}
 	}
 	return d.scriptHost
+}
+
+// noteDroppedVariables adds a note for each script that mentions a variable which it does not inherit.
+func (d *Drill) noteDroppedVariables() {
+	for _, note := range []string{
+		userscript.DroppedNote("--runbook", d.runbookArgv),
+		userscript.DroppedNote("--backup-command", d.backupArgv),
+		userscript.DroppedNote("--restore-command", d.restoreArgv),
+	} {
+		if note != "" {
+			d.Note(note)
+		}
+	}
 }

@@ -1,4 +1,4 @@
-package ownrecovery
+package exitcause
 
 import (
 	"strings"

@@ -1,6 +1,6 @@
 //go:build !linux
 
-package userscript
+package supervisor
 
 // adoptOrphans does nothing, because only Linux supports it.
 func adoptOrphans() {}

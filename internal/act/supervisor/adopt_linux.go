@@ -1,4 +1,4 @@
-package userscript
+package supervisor
 
 import "golang.org/x/sys/unix"
 
