@@ -43,3 +43,7 @@ jobs:
           path: |
             hunt
             !hunt/*/work
+            !hunt/**/runbook.log
+            !hunt/**/backup.log
+            !hunt/**/restore.log
+            !hunt/**/verify.log

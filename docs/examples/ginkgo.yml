@@ -28,14 +28,17 @@ jobs:
           go-version-file: recovery/go.mod
           cache-dependency-path: recovery/go.sum
       # Ginkgo's timeout comes before the job's, so that it still writes the reports.
-      - run: go tool ginkgo -p --randomize-all --fail-on-empty --timeout=20m --github-output --junit-report=junit.xml -- -test.artifacts
+      - run: go tool ginkgo -p --randomize-all --fail-on-empty --timeout=20m --github-output -- -test.artifacts
         working-directory: recovery
         env:
           ETCD_DRILL_RUNTIME: docker # fail if there is no container engine
+      # Your scripts' output can have secrets. It is in their logs, and would be in Ginkgo's --junit-report.
       - uses: actions/upload-artifact@cf430e030ddbb5b0abf93d22962f4752f3646cd9 # v7.0.2
         if: always()
         with:
           name: recovery
           path: |
-            recovery/junit.xml
             recovery/_artifacts
+            !recovery/_artifacts/**/runbook.log
+            !recovery/_artifacts/**/backup.log
+            !recovery/_artifacts/**/restore.log

@@ -39,3 +39,7 @@ jobs:
           path: |
             suite
             !suite/*/work
+            !suite/**/runbook.log
+            !suite/**/backup.log
+            !suite/**/restore.log
+            !suite/**/verify.log

@@ -121,27 +121,37 @@ func TestActionPassesLabelsAfterThoseOfTheJob(t *testing.T) {
 	}
 }
 
-func TestActionOffersOnlyTheReportsOfABackup(t *testing.T) {
-	temp := t.TempDir()
-	program := filepath.Join(temp, "etcd-drill")
-	const writeRun = "#!/bin/sh\ncd \"$4\" && mkdir source && touch source/keys evidence.json report.html report.json && exit 1\n"
-	if err := subprocess.WriteProgram(program, []byte(writeRun), 0o700); err != nil {
-		t.Fatal(err)
-	}
-	outputs := filepath.Join(temp, "outputs")
-	cmd := exec.CommandContext(t.Context(), "bash", ".github/action/run.sh")
-	cmd.Env = []string{
-		"PATH=" + os.Getenv("PATH"), "RUNNER_TEMP=" + temp, "ETCD_DRILL_PROGRAM=" + program, "INPUT_BACKUP=b.db", "GITHUB_OUTPUT=" + outputs,
-	}
-	if out, err := cmd.CombinedOutput(); cmd.ProcessState.ExitCode() != 1 {
-		t.Fatalf("got %q, %v; want the program's exit code", out, err)
-	}
-	text, err := os.ReadFile(outputs)
-	if err != nil {
-		t.Fatal(err)
-	}
-	got, err := fs.Glob(os.DirFS(strings.TrimSpace(strings.TrimPrefix(string(text), "folder="))), "*")
-	if err != nil || strings.Join(got, " ") != "report.html report.json" {
-		t.Errorf("the folder has %q (%v), want only the reports", got, err)
+func TestActionOffersNoSecrets(t *testing.T) {
+	const writeRun = `#!/bin/sh
+while [ "$1" != --out ]; do shift; done
+cd "$2" && mkdir 1 && touch evidence.json report.html report.json runbook.log verify.log 1/backup.log 1/restore.log 1/m1.log && exit 1
+`
+	for backup, want := range map[string]string{
+		"b.db":      "report.html report.json",
+		"(omitted)": "1 evidence.json report.html report.json 1/m1.log",
+	} {
+		temp := t.TempDir()
+		program := filepath.Join(temp, "etcd-drill")
+		if err := subprocess.WriteProgram(program, []byte(writeRun), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		outputs := filepath.Join(temp, "outputs")
+		cmd := exec.CommandContext(t.Context(), "bash", ".github/action/run.sh")
+		cmd.Env = []string{
+			"PATH=" + os.Getenv("PATH"), "RUNNER_TEMP=" + temp, "ETCD_DRILL_PROGRAM=" + program, "INPUT_BACKUP=" + backup, "GITHUB_OUTPUT=" + outputs,
+		}
+		if out, err := cmd.CombinedOutput(); cmd.ProcessState.ExitCode() != 1 {
+			t.Fatalf("got %q, %v; want the program's exit code", out, err)
+		}
+		text, err := os.ReadFile(outputs)
+		if err != nil {
+			t.Fatal(err)
+		}
+		folder := os.DirFS(strings.TrimSpace(strings.TrimPrefix(string(text), "folder=")))
+		top, _ := fs.Glob(folder, "*") // the patterns are valid
+		below, _ := fs.Glob(folder, "*/*")
+		if got := strings.Join(append(top, below...), " "); got != want {
+			t.Errorf("with the backup %s, the folder has %q, want %q", backup, got, want)
+		}
 	}
 }
