@@ -244,25 +244,6 @@ func (c cluster) restoredElsewhere() members {
 	})
 }
 
-func (c cluster) endSplit() (string, []Step) {
-	const undo = "To go back, run `etcd-drill restore --undo` on the hosts that have been restored."
-	if waiting := c.members.where(c.awaitsPlan); len(waiting) > 0 {
-		return fmt.Sprintf("The cluster has been restored on this host, but %s not joined it.", subject(waiting, "has", "have")),
-			append(c.goTo(waiting),
-				Step{Text: "If that has been done, the network may have failed. " + c.checkNetwork(), Alternative: true},
-				Step{Text: undo + " If hosts are gone for good or have new addresses, do that, and restore again with --member.",
-					Alternative: true})
-	}
-	if rivals := c.rivals(); len(rivals) > 0 && !c.isSplit && !c.isHalfRestored() {
-		return fmt.Sprintf("%s as a cluster of its own, and the other members have no quorum.", subject(rivals[:1], "runs", "run")),
-			c.choose(rivals[0])
-	}
-	steps := append(c.saveSnapshots(c.members.in(Separate)), Step{Text: "To finish a restore, run the `etcd-drill restore --plan` command " +
-		"that the first host printed on every other host. On a restored host, diagnose prints that command again. " + undo})
-	steps = append(steps, c.goTo(c.restoredElsewhere())...)
-	return "The members belong to different clusters, as they do during an unfinished restore.", steps
-}
-
 func (c cluster) finishRestore() (string, []Step) {
 	const summary = "A restore or an undo on this host has been interrupted, so etcd cannot start."
 	step := Step{Text: "Run the same `etcd-drill restore` command again."}

@@ -162,11 +162,13 @@ func (c cluster) restoreSteps(text string) []Step {
 		})
 	}
 	if len(c.members) > 1 || c.view.partial {
-		steps = append(steps, Step{Text: "Copy the restored file to the hosts of any other restored members, and run the command that " +
-			"restore prints on each of them."})
+		steps = append(steps, Step{Text: copyToOthers})
 	}
 	return steps
 }
+
+const copyToOthers = "Copy the restored file to the hosts of any other restored members, and run the command that restore prints on each " +
+	"of them."
 
 // recovered returns the name of the snapshot that replay saves.
 func (c cluster) recovered() string { return "etcd-recovered-" + c.stamp() + ".db" }
@@ -186,13 +188,19 @@ func (c cluster) restoreFromFiles(text string, flags ...string) Step {
 		}
 		commands = append(commands, `set -- "${BACKUP:-$1}" "$@"`)
 	}
+	commands = c.replayAndRestore(commands, flags...)
+	return Step{Text: text, commands: commands, effect: effect{action: "restore", target: c.Host.DataDir, isLocal: true, restores: true}}
+}
+
+// replayAndRestore extends commands that set the shell's arguments to the sources for replay. flags are restore's.
+func (c cluster) replayAndRestore(commands []string, flags ...string) []string {
 	replay := fmt.Sprintf(`%s replay "$@" --optional-backup --include-uncommitted --save %s`, c.Program, c.recovered())
 	commands = slices.Concat(commands, []string{"if test ! -e " + c.recovered() + "; then"},
 		indent(slices.Concat(c.Host.Commands.Stop, []string{replay})), []string{"fi"})
 	if c.Host.Distribution == nil {
 		commands = append(commands, c.restore(c.recovered(), flags...))
 	}
-	return Step{Text: text, commands: commands, effect: effect{action: "restore", target: c.Host.DataDir, isLocal: true, restores: true}}
+	return commands
 }
 
 // archives returns shell words that expand to the archives of the other members.

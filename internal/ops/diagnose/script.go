@@ -192,26 +192,38 @@ func (c cluster) running() []string {
 // goTo returns the steps that continue on the members' hosts.
 func (c cluster) goTo(list members) (steps []Step) {
 	for _, m := range list {
-		step := Step{
-			On:     m.Name,
-			Text:   fmt.Sprintf("Run this on the host of %s (%s):", m.Name, cmp.Or(m.movedTo, commas(m.PeerURLs))),
-			Script: c.diagnose(c.running(), c.login(), lostFlag(c.knownLost(m))),
+		if c.awaitsPlan(m) {
+			steps = append(steps, c.goWithPlan(m)...)
+		} else {
+			steps = append(steps, c.diagnoseThere(m))
 		}
-		switch {
-		case c.awaitsPlan(m):
-			steps = append(steps, Step{
-				On:     m.Name,
-				Text:   fmt.Sprintf("Copy the restored file to the host of %s (%s), and run this there:", m.Name, commas(m.PeerURLs)),
-				Script: c.Program + " restore " + shell.Join(slices.Concat(c.Host.Data.Repeat, c.Host.Commands.RestoreFlags)...),
-			})
-			step.Text = "If restore refuses, or has already been run there:"
-			step.Alternative = true
-		case slices.Contains(c.Flags, "--data-dir"):
-			step.Text = fmt.Sprintf("Run this where the data of %s is, and add --data-dir:", m.Name)
-		}
-		steps = append(steps, step)
 	}
 	return steps
+}
+
+// diagnoseThere returns the step that runs diagnose on a member's host.
+func (c cluster) diagnoseThere(m Member) Step {
+	step := Step{
+		On:     m.Name,
+		Text:   fmt.Sprintf("Run this on the host of %s (%s):", m.Name, cmp.Or(m.movedTo, commas(m.PeerURLs))),
+		Script: c.diagnose(c.running(), c.login(), lostFlag(c.knownLost(m))),
+	}
+	if slices.Contains(c.Flags, "--data-dir") {
+		step.Text = fmt.Sprintf("Run this where the data of %s is, and add --data-dir:", m.Name)
+	}
+	return step
+}
+
+// goWithPlan returns the steps that repeat this host's last restore on a member's host.
+func (c cluster) goWithPlan(m Member) []Step {
+	otherwise := c.diagnoseThere(m)
+	otherwise.Text = "If restore refuses, or has already been run there:"
+	otherwise.Alternative = true
+	return []Step{{
+		On:     m.Name,
+		Text:   fmt.Sprintf("Copy the restored file to the host of %s (%s), and run this there:", m.Name, commas(m.PeerURLs)),
+		Script: c.Program + " restore " + shell.Join(slices.Concat(c.Host.Data.Repeat, c.Host.Commands.RestoreFlags)...),
+	}, otherwise}
 }
 
 // again returns the step that checks the result of the previous ones. Its command is commented out, because a member needs time to start.
