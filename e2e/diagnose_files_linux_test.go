@@ -20,12 +20,12 @@ func inPod(h *unitNode) string {
 	return "set -a; . " + h.envFile() + "; etcd-drill diagnose --unit none"
 }
 
-// restoreByHand restores the backup with the default token, which gives the member the IDs that it has had.
-func (o *outage) restoreByHand(ctx context.Context, h *unitNode) {
+// restoreByHand restores the backup with etcdutl and further flags. The default token gives the member the IDs that it has had.
+func (o *outage) restoreByHand(ctx context.Context, h *unitNode, flags ...string) {
 	GinkgoHelper()
 	wipeData(h)
-	must(o.shells[h.name].run(ctx, strings.Join([]string{"etcd-drill etcdutl snapshot restore", o.backup, "--name", h.name,
-		"--data-dir", h.dataDir, "--initial-cluster", o.cluster.memberList(), "--initial-advertise-peer-urls", h.peerURL}, " ")))
+	must(o.shells[h.name].run(ctx, strings.Join(append([]string{"etcd-drill etcdutl snapshot restore", o.backup, "--name", h.name,
+		"--data-dir", h.dataDir, "--initial-cluster", o.cluster.memberList(), "--initial-advertise-peer-urls", h.peerURL}, flags...), " ")))
 }
 
 var _ = Describe("diagnose of a member's files", Label("nightly"), func() {

@@ -168,7 +168,7 @@ func (c cluster) hostCondition() Condition {
 		return Unknown
 	case h.Data.Err != nil && !errors.Is(h.Data.Err, fs.ErrPermission) && !isServing:
 		return DiskError
-	case len(c.wrongSettings()) > 0, len(c.misplaced()) > 0:
+	case len(c.wrongSettings()) > 0, len(c.misplaced()) > 0, c.hasMisplacedWAL():
 		return BadSettings
 	}
 	return ""

@@ -130,5 +130,9 @@ func (c cluster) misplacedNotes(condition Condition) (notes []string) {
 				"`etcd-drill replay` can read them.", series(m.paths())))
 		}
 	}
+	if h := c.Host; h.Data.UnusedWAL != NoUnusedWAL && (condition != BadSettings || !c.hasMisplacedWAL()) {
+		notes = append(notes, fmt.Sprintf("etcd does not use the WAL in %s, because its --wal-dir is %s.",
+			shell.Path(h.unusedWALDir()), shell.Path(h.WALDir)))
+	}
 	return notes
 }
