@@ -44,9 +44,8 @@ func Begin[T any](ctx context.Context, work func() T) (wait func() (T, bool)) {
 	})
 }
 
-// examineHost takes a first look at the member on this host. It verifies the member's files and settings in the background, and returns a
-// function that waits for that.
-func examineHost(ctx context.Context, o Options) (Host, func() *Host) {
+// lookAtHost takes a first look at the member on this host.
+func lookAtHost(ctx context.Context, o Options) Host {
 	m := o.Local
 	h := Host{
 		Name:           m.Name,
@@ -69,9 +68,6 @@ func examineHost(ctx context.Context, o Options) (Host, func() *Host) {
 	for _, name := range slices.Sorted(maps.Keys(configured)) {
 		h.Configured = append(h.Configured, probe.Listed{Name: name, PeerURLs: configured[name]})
 	}
-	problems := Begin(ctx, func() []node.Problem {
-		return m.Check(ctx, node.Expected{Name: m.Name, PeerURLs: h.PeerURLs, HasPeers: true})
-	})
 	if m.DataDir != "" {
 		lookCtx, cancel := context.WithTimeout(ctx, lookTimeout)
 		defer cancel()
@@ -80,6 +76,38 @@ func examineHost(ctx context.Context, o Options) (Host, func() *Host) {
 			h.Data.Err = errStalled
 		}
 	}
+	return h
+}
+
+// verification reads the member's files completely, in the background. Its other fields are valid once done is closed.
+type verification struct {
+	done     chan struct{}
+	data     Data
+	versions []string // the etcd versions that the files record
+}
+
+// verifyFiles starts a verification, which may block on a stalled disk regardless of ctx.
+func (h Host) verifyFiles(ctx context.Context, o Options) *verification {
+	v := &verification{done: make(chan struct{})}
+	go func() {
+		defer close(v.done)
+		if h.isAtRest() {
+			h.Data, v.versions = h.Data.verify(ctx, h.layout(), o.Worker)
+		}
+		if h.hasSeenFiles() {
+			h.Data.UnusedWAL = h.examineUnusedWAL()
+		}
+		v.data = h.Data
+	}()
+	return v
+}
+
+// examine checks the member's settings in the background, and returns a function that waits for that and for the verification.
+func (h Host) examine(ctx context.Context, o Options, files *verification) func() *Host {
+	m := o.Local
+	problems := Begin(ctx, func() []node.Problem {
+		return m.Check(ctx, node.Expected{Name: m.Name, PeerURLs: h.PeerURLs, HasPeers: true})
+	})
 	failure := Begin(ctx, func() (f node.Failure) {
 		if !h.Data.Locked {
 			f = m.LastFailure(ctx)
@@ -87,8 +115,8 @@ func examineHost(ctx context.Context, o Options) (Host, func() *Host) {
 		return f
 	})
 	supervisor := Begin(ctx, func() node.Supervisor { return m.Supervisor(ctx) })
-	verified := Begin(ctx, func() Host { return h.verify(ctx, o) })
-	return h, func() *Host {
+	verified := Begin(ctx, func() Host { return h.withFiles(ctx, o, files) })
+	return func() *Host {
 		complete, ok := verified()
 		if !ok {
 			complete = h
@@ -112,14 +140,14 @@ func (h Host) hasSeenFiles() bool { return h.DataDir != "" && h.Data.Err == nil 
 // isAtRest reports whether the member's files are known not to be in use.
 func (h Host) isAtRest() bool { return h.hasSeenFiles() && !h.Data.Locked }
 
-// verify reads a stopped member's files completely, and compares them with its settings.
-func (h Host) verify(ctx context.Context, o Options) Host {
-	if !h.isAtRest() {
+// withFiles waits for the verification, and compares a stopped member's files with its settings.
+func (h Host) withFiles(ctx context.Context, o Options, files *verification) Host {
+	isAtRest := h.isAtRest()
+	<-files.done
+	if h.Data = files.data; !isAtRest {
 		return h
 	}
-	var versions []string
-	h.Data, versions = h.Data.verify(ctx, h.layout(), o.Worker)
-	h.Problems = o.Local.CheckData(ctx, versions...)
+	h.Problems = o.Local.CheckData(ctx, files.versions...)
 	h.Version, _ = o.Local.Version(ctx) // it then remains unknown
 	if !h.Data.HasDB && !h.Data.HasWAL {
 		h.Problems = append(h.Problems, o.Local.CheckDirectories(false)...)

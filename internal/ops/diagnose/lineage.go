@@ -61,7 +61,8 @@ func (f *Facts) compareLineages(ctx context.Context, o Options) {
 	c := f.cluster()
 	if deadline, _ := ctx.Deadline(); !errors.Is(ctx.Err(), context.Canceled) {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithDeadline(context.WithoutCancel(ctx), deadline.Add(lineageGrace))
+		// The search for keys in a stopped member's database can take as long as its verification.
+		ctx, cancel = context.WithDeadline(context.WithoutCancel(ctx), deadline.Add(lineageGrace+o.verifyTime))
 		defer cancel()
 	}
 	f.Lineages = map[identity.MemberID]Lineage{}
