@@ -3,6 +3,7 @@ package hostguard
 import (
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -76,10 +77,17 @@ func (s source) follow(files []reference) (sources []source) {
 		}
 	}
 	add(s.references())
+	tools := map[string]string{}
 	for i := 0; i < len(files) && i < MaxScripts; i++ { // the loop adds files
-		file := readFile(files[i])
+		file := readFile(files[i], nil)
 		add(file.references())
 		sources = append(sources, file)
+		maps.Copy(tools, file.tools)
+	}
+	for i, file := range sources {
+		if file.runsUnknown() && len(tools) > len(file.tools) { // a different file may assign that variable
+			sources[i].commands = readFile(file.reference, tools).commands
+		}
 	}
 	if len(files) > MaxScripts {
 		s.obstacle = fmt.Sprintf("refers to more than %d scripts, which is more than the guard reads", MaxScripts)
@@ -87,9 +95,11 @@ func (s source) follow(files []reference) (sources []source) {
 	return append(sources, s)
 }
 
-// readFile reads a file up to its first line with a NUL byte, which skips a binary and the payload of a self-extracting script.
-func readFile(file reference) source {
+// readFile reads a file up to its first line with a NUL byte, which skips a binary and the payload of a self-extracting script. tools
+// are those of the other files.
+func readFile(file reference, tools map[string]string) source {
 	s := source{reference: file}
+	s.tools = maps.Clone(tools)
 	text, err := readStart(file.path, maxScriptBytes+1)
 	if end := strings.IndexByte(text, 0); end >= 0 {
 		text = text[:strings.LastIndexByte(text[:end], '\n')+1]
@@ -132,7 +142,7 @@ func readStart(path string, limit int64) (string, error) {
 
 // ScriptsOf returns the scripts that a file refers to by path.
 func ScriptsOf(path string) (scripts []string) {
-	s := readFile(reference{path: path})
+	s := readFile(reference{path: path}, nil)
 	for _, file := range s.references() {
 		if !file.isUnmarked && !slices.Contains(scripts, file.path) {
 			scripts = append(scripts, file.path)

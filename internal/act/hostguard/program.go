@@ -19,6 +19,8 @@ type program struct {
 	// setsEndpoints means that the code mentions etcdctl's variable, so that a command without the flag may not use the default.
 	setsEndpoints bool
 	paths         searchPaths
+	// tools holds the variables that may start with a guarded tool, with that value.
+	tools map[string]string
 	// detour is the first reason why a stand-in may miss one of the script's calls, such as "assigns PATH", and detourLine is its line.
 	detour     string
 	detourLine int
@@ -34,7 +36,10 @@ func (p *program) add(c command, depth int) {
 			p.notePath(value, c.line)
 		}
 	}
-	c = c.launched()
+	isEnv := c.tool() == "env"
+	if c = c.launched(); isEnv && c.program() == unknown && len(c.args) > 1 { // as in env $(cat settings) COMMAND
+		p.noteComputed("sets computed variables", c.line)
+	}
 	p.commands = append(p.commands, c)
 	switch {
 	case c.bypass != "":
@@ -42,7 +47,7 @@ func (p *program) add(c command, depth int) {
 	case c.sources():
 		p.noteDetour("sources a file", c.line)
 	case c.tool() == "eval" && len(c.args) > 1 && strings.HasPrefix(c.args[1], unknown):
-		p.noteDetour("evaluates computed code", c.line)
+		p.noteComputed("evaluates computed code", c.line)
 	}
 	code := c.code()
 	switch {
@@ -73,6 +78,16 @@ func (p *program) noteDetour(reason string, line int) {
 func (p *program) notePath(value string, line int) {
 	p.paths = append(p.paths, value)
 	p.noteDetour("assigns PATH", line)
+}
+
+// noteComputed notes code or variables that the guard cannot read, and that may therefore assign PATH.
+func (p *program) noteComputed(reason string, line int) {
+	p.noteDetour(reason, line)
+	p.notePath(unknown, line)
+}
+
+func (p *program) runsUnknown() bool {
+	return slices.ContainsFunc(p.commands, func(c command) bool { return c.program() == unknown })
 }
 
 // searchPaths are the values that a script may give to PATH.

@@ -50,12 +50,12 @@ func (r *Refusal) err() error {
 }
 
 func (r *Refusal) remedy() string {
-	remedy := "Give the script a destination for tests: use the test's DRILL_* variables instead of a real host (docs/scripts.md)."
+	remedy := "Give the script a destination for tests: use the DRILL_* variables instead of this command (docs/scripts.md)."
 	switch {
 	case r.OnMemberHost:
 		remedy = "Run the test on a different machine, or as a user who cannot write to that data."
 	case r.Role == Backup:
-		remedy = "Give the script a destination for tests: use $DRILL_ENDPOINTS and $DRILL_STORE if they are set (docs/scripts.md)."
+		remedy = "Give the script a destination for tests: back up $DRILL_ENDPOINTS into $DRILL_STORE without this command (docs/scripts.md)."
 	case r.Role.restores():
 		remedy += "\nOr run it unchanged on a disposable cluster, under `etcd-drill observe --require-restore` (docs/unchanged-runbook.md)."
 	}

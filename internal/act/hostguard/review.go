@@ -51,7 +51,7 @@ func combine(sources []source) script {
 		all.paths = append(all.paths, s.paths...)
 		all.adapted = all.adapted || s.adapted && s.path != ""
 		all.setsEndpoints = all.setsEndpoints || s.setsEndpoints
-		all.runsUnknown = all.runsUnknown || slices.ContainsFunc(s.commands, func(c command) bool { return c.program() == unknown })
+		all.runsUnknown = all.runsUnknown || s.runsUnknown()
 		all.standInPermit = all.standInPermit.and(s.permit)
 		if s.isDirect {
 			all.permit = all.permit.and(s.permit)
@@ -96,16 +96,13 @@ func (r Rule) reviewCommand(c command, s source, all script) *Refusal {
 	if s.isDirect && s.isText { // a different file of the command line, such as a wrapper for its interpreter, keeps the tools reachable
 		paths = slices.Concat(s.paths, all.sources[len(all.sources)-1].paths)
 	}
-	call := c
 	isFunction := slices.Contains(all.functions, c.program()) && (!c.isLaunched || c.bypass == "" && !c.escapes(paths))
 	if isFunction { // it may replace the tool of that name
 		c.args = append([]string{"function"}, c.args[1:]...)
-		call = c
-		if i := slices.IndexFunc(c.args, isGuarded); i > 0 && all.runsUnknown {
-			call.args = c.args[i:]
-			call = call.launched()
-			call.isGuess = true
-		}
+	}
+	call := c
+	if !isFunction || all.runsUnknown {
+		call = c.inArguments()
 	}
 	if c.isMention || c.isGuess || s.isUnmarked {
 		return r.reviewCall(call, paths, all)
@@ -115,6 +112,21 @@ func (r Rule) reviewCommand(c command, s source, all script) *Refusal {
 		return &Refusal{Finding: "mentions " + name + ", and no DRILL_* variable is used"}
 	}
 	return refusal
+}
+
+// inArguments returns the call that a program such as find or a function for retries may take from its arguments, or else c.
+func (c command) inArguments() command {
+	start := slices.IndexFunc(c.args, isGuarded)
+	onlyLooks := c.prints() || slices.Contains([]string{":", "[", "test", "type", "which", "hash", "grep"}, c.tool())
+	if start <= 0 || start == len(c.args)-1 || onlyLooks || isGuardedName(c.tool()) {
+		return c
+	}
+	c.args = c.args[start:]
+	if end := slices.IndexFunc(c.args, func(arg string) bool { return arg == ";" || arg == "+" }); end > 0 { // as after find's -exec
+		c.args = c.args[:end]
+	}
+	c.isGuess = true
+	return c.launched()
 }
 
 // reviewCall judges a command's tool, unless a stand-in is sure to do that.

@@ -132,6 +132,7 @@ func TestReviewLeavesToStandInsOnlyWhatTheySee(t *testing.T) {
 		dead + "echo PATH=$PATH":               "",
 		dead + "# caf\xe9":                     "",
 		dead + "PATH=$PATH:/absent":            "line 2 systemctl,",
+		dead + "env $(cat a) true":             "x sets computed variables",
 		dead + "unset PATH":                    "x assigns PATH",
 		dead + ". /absent":                     "x sources a file",
 		dead + "sudo true":                     "x uses sudo",

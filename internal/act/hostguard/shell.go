@@ -15,7 +15,10 @@ func (p *program) addShell(code string, outer command, depth int) {
 		return
 	}
 	r := shellReader{program: p, outer: outer, depth: depth, piped: map[*syntax.Stmt]string{}}
-	r.constants, r.guesses = variablesOf(file)
+	if p.tools == nil {
+		p.tools = map[string]string{}
+	}
+	r.constants, r.guesses = variablesOf(file, p.tools)
 	r.read(file)
 }
 
@@ -104,6 +107,9 @@ func (r shellReader) addAssignment(assign *syntax.Assign) {
 	value, isPath := r.constants.text(assign.Value), assign.Name != nil && assign.Name.Value == "PATH" && !assign.Naked
 	if assign.Name == nil { // as in export "PATH=/bin"
 		value, isPath = strings.CutPrefix(value, "PATH=")
+		if strings.HasPrefix(value, unknown) && !isPath { // as in export $(xargs <settings)
+			r.noteComputed("sets computed variables", r.commandAt(assign).line)
+		}
 	}
 	if isPath && assign.Append {
 		value = inheritedPath + value

@@ -16,12 +16,11 @@ type variables struct {
 }
 
 // variablesOf returns two readings of a script. The constants are the variables that it assigns only once, to a known value. The guesses
-// also have each variable that may hold a guarded tool.
-func variablesOf(file *syntax.File) (constants, guesses variables) {
+// also have the tools, which are the variables that may hold a guarded tool. It adds the script's own to those.
+func variablesOf(file *syntax.File, tools map[string]string) (constants, guesses variables) {
 	constants = variables{values: map[string]string{}}
 	guesses = variables{values: map[string]string{}, assumesTools: true}
 	locals := variables{values: map[string]string{}}
-	tools := map[string]string{}
 	assign := func(name string, words ...*syntax.Word) {
 		value := unknown
 		if len(words) == 1 && words[0] != nil {
