@@ -51,6 +51,7 @@ var _ = DescribeTable("a node that an earlier release restored is recognized as 
 	Entry("ca862fa3", "ca862fa3", "9c7157dc20e6905c-dd13a17a-e230626e013d-311369098210-b704"),
 	Entry("3d4243b6", "3d4243b6", "f45c0d9a2b7eac7a-35d353f0-9b4cf3bfd730-318985269020-60d4"),
 	Entry("50afe0b1", "50afe0b1", "aa85c8c77c0182b5-8c27b427-0d580d96040a-322971574228-65bd"),
+	Entry("b3a4b54e", "b3a4b54e", "711a1cf342642430-4462f5d9-cf5045fd399f-323319454712-b8cf"),
 )
 
 // Each archive contains the backups that a release saved, and the data directory of their member.
