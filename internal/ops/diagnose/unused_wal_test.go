@@ -13,6 +13,7 @@ func TestClassifyWAL(t *testing.T) {
 	oldWithSameIDs := outline{member: 1, cluster: 8, first: 1, last: later}
 	continued := outline{member: 1, cluster: 8, first: 1, last: later, restored: true}
 	purged := outline{member: 1, cluster: 8, first: 10, last: later}
+	fresh := outline{member: 2, cluster: 7, first: 1, last: wal.Position{Index: 5, Term: 2}}
 	for name, c := range map[string]struct {
 		unused, used outline
 		applied      uint64
@@ -22,7 +23,7 @@ func TestClassifyWAL(t *testing.T) {
 		"the old WAL and token":           {restored, oldWithSameIDs, 3, MatchingWAL},
 		"an empty directory":              {restored, outline{}, 3, MatchingWAL},
 		"a new setting":                   {old, outline{}, 19, MatchingWAL},
-		"a new setting, and a start":      {old, outline{member: 2, cluster: 7, first: 1, last: wal.Position{Index: 5, Term: 2}}, 19, MatchingWAL},
+		"a new setting, and a start":      {old, fresh, 19, MatchingWAL},
 		"a second restore with one token": {restored, continued, 3, AmbiguousWAL},
 		"the old WAL has been applied":    {restored, old, 20, IgnoredRestore},
 		"the same while etcd is running":  {restored, oldWithSameIDs, 0, IgnoredRestore},
