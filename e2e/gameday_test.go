@@ -198,7 +198,7 @@ var _ = Describe("check --restored", func() {
 		Entry("newer, with a bumped revision", uint64(1_000_000), true, 1),
 	)
 
-	It("counts the unchanged keys of a cluster that was compacted since the restore", Label("nightly"), func(ctx SpecContext) {
+	It("counts the changed keys of a cluster that was compacted since the restore", Label("nightly"), func(ctx SpecContext) {
 		old := startCluster(ctx, drill.Spec{Members: 1})
 		old.put(ctx, map[string]string{"/a": "1", "/b": "2", "/c": "3"})
 		backup := old.snapshot(ctx)
@@ -209,7 +209,7 @@ var _ = Describe("check --restored", func() {
 		must(client.Compact(ctx, must(client.Put(ctx, "/d", "later")).Header.Revision))
 		p := processUser().run("check", backup, "--restored", restored.endpoints(ctx)[0])
 		p.expectExit(ctx, 2)
-		Expect(string(p.Out.Contents())).To(ContainSubstring("2 of 3 unchanged, 0 changed, 1 missing"))
+		Expect(string(p.Out.Contents())).To(ContainSubstring("1 key in the backup could not be verified"))
 	})
 
 	It("passes a cluster that was compacted at the restored revision", Label("nightly"), func(ctx SpecContext) {

@@ -75,7 +75,8 @@ func originOfBumped(t *testing.T, reference recovery.Source, keys []ledger.KeyVa
 	old, err := r.ExtractOld(t.Context(), reference)
 	check(t, err)
 	defer func() { check(t, old.Close()) }()
-	origin, _, err := r.Origin(old, RestoredCluster{Members: members, End: 1000, Bumped: true})
+	record := &evidence.Restoration{BumpedTo: 1000, Compacted: 1000, Started: true}
+	origin, _, err := r.Origin(old, RestoredCluster{Members: members, Restoration: record, End: 1000})
 	return r, origin, err
 }
 

@@ -56,7 +56,7 @@ func randomHistory(seed uint64) []ledger.Record {
 	for write := range 120 {
 		var changes []string
 		for _, n := range random.Perm(12)[:max(1, random.IntN(4))] {
-			change := fmt.Sprintf("k%02d", n)
+			change := fmt.Sprintf("/w00/k%02d", n)
 			if _, exists := s.keys[ledger.Key(change)]; !exists || random.IntN(3) > 0 {
 				change += fmt.Sprintf("=%d.%d", write, n)
 			}
@@ -144,5 +144,23 @@ func TestFindOriginDetectsForeignBackup(t *testing.T) {
 	found := findOrigin(t, old, other, keyspaceAt(t, other, afterAllWrites))
 	if found.Keys == 0 || found.Known != 0 || found.Revision != 1 || !found.Renumbered {
 		t.Errorf("got %+v, want all of the old cluster's writes to be lost", found)
+	}
+}
+
+func TestFindOriginAllowsRepeatedValues(t *testing.T) {
+	history := func(writes ...string) []ledger.Record {
+		return (&store{revision: EmptyStore, keys: map[ledger.Key]ledger.KeyValue{}}).do(writes...).history
+	}
+	backedUp := []string{"leader=a", "/w00/a=1", "leader=a", "leader", "leader=a", "/w00/b=2"}
+	old := history(append(slices.Clone(backedUp), "/w00/c=3")...)
+	restored := history(backedUp...)
+	putAgain := history(append(slices.Clone(backedUp), "/w00/a=1")...)
+	for _, found := range []evidence.Origin{
+		findOrigin(t, old, restored, keyspaceAt(t, restored, afterAllWrites)),
+		findOrigin(t, old, nil, keyspaceAt(t, putAgain, afterAllWrites)),
+	} {
+		if found.Revision != 7 || found.Renumbered || found.Duplicates > 0 {
+			t.Errorf("got %+v, want revision 7 with its own numbers, and no duplicates", found)
+		}
 	}
 }

@@ -54,6 +54,8 @@ func rtoUnknown(r Report) string {
 		return reasonNotStarted
 	case r.Runbook != nil && r.Runbook.ReadOnly:
 		return "this check does not perform a restore"
+	case r.Backup != nil && r.Runbook != nil: // its plan is known only after the first write
+		return "no member acknowledged a write"
 	case r.Backup != nil && r.Plan == nil:
 		return "nothing was restored"
 	case r.Backup != nil:
@@ -97,7 +99,7 @@ func lossUnknown(r Report) string {
 // compared instead of the revisions. An application has no ledger, so its last revision is compared.
 func (r Report) ledgerCompared() bool {
 	v := r.Verdict
-	comparedKeysOnly := r.Runbook != nil && r.Runbook.CompactedTo > 0 && v.Compared.Members > 0
+	comparedKeysOnly := r.Runbook != nil && v.Compared.Members > 0
 	countedRevisions := v.Witness == verdict.ByApplication && v.Compared.Members > 0
 	return v.Compared.Revisions > 0 || v.Loss.Writes > 0 || comparedKeysOnly || countedRevisions
 }

@@ -18,14 +18,14 @@ import (
 // current is the cluster that the member belongs to, or nil if that has no backup.
 func (r ownRestorer) checkLocalData(
 	ctx context.Context, e *engine, current *oldCluster, result ownResult, asked uint64, mismatch error,
-) (ownBumps, error) {
+) error {
 	h := e.history
 	rec := &h.Recovery
 	name := result.filled[0].Name
 	dir := filepath.Join(h.stagingDir(), ".local")
 	local, err := databaseSaver{}.save(ctx, h.Drill.Child(artifacts.Folder(dir), e.drill.Events()), e.member(name))
 	if err != nil { // the code cannot have restored that database either
-		return ownBumps{}, cmp.Or(context.Cause(ctx), mismatch)
+		return cmp.Or(context.Cause(ctx), mismatch)
 	}
 	if current == nil {
 		current = &oldCluster{dir: filepath.Join(dir, "wals")}
@@ -37,16 +37,16 @@ func (r ownRestorer) checkLocalData(
 	local.number = current.backups + 1
 	local.markers = len(current.markers)
 
-	given, givenOwn, givenSource := h.backup, rec.Own, rec.Source
+	given, givenOwn, givenSource, givenRecord := h.backup, rec.Own, rec.Source, rec.Restoration
 	h.backup = local
 	rec.Own = &evidence.OwnCode{Restore: r.code.Name}
-	bumps, err := r.checkData(ctx, e, result, asked)
+	err = r.checkData(ctx, e, result, asked)
 	if errors.As(err, new(*evidence.ViolationError)) || err == nil && rec.Own.At < given.before.RestorePoint {
-		h.backup, rec.Own, rec.Source = given, givenOwn, givenSource
-		return ownBumps{}, mismatch
+		h.backup, rec.Own, rec.Source, rec.Restoration = given, givenOwn, givenSource, givenRecord
+		return mismatch
 	}
 	rec.Snapshot = nil
 	rec.Down.Flushed = nil
 	e.drill.Note(fmt.Sprintf("in %s, %s restored the newer data of %s instead of the backup", e.position, r.code.Name, name))
-	return bumps, err
+	return err
 }

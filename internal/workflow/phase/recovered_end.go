@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/compare"
 	"github.com/etcd-drill/etcd-drill/internal/evidence"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
@@ -17,7 +18,8 @@ func (r *Reading) OmitOwnWrites(ctx context.Context, ev *evidence.Evidence, old 
 	if i < 0 {
 		return nil
 	}
-	end, err := compare.RecoveredEnd(old, r.Reader.Dir.History(ev.Restored[i].Name))
+	entries := ledger.ReadEntries(artifacts.Opener(r.Reader.Dir.Ledger()))
+	end, err := compare.RecoveredEnd(old, r.Reader.Dir.History(ev.Restored[i].Name), entries)
 	if err != nil {
 		return fmt.Errorf("find the end of the recovered data: %w", err)
 	}
@@ -29,4 +31,21 @@ func (r *Reading) OmitOwnWrites(ctx context.Context, ev *evidence.Evidence, old 
 	r.ConcurrentTask = nil
 	_, err = r.ReadInto(ctx, ev)
 	return err
+}
+
+// ReadFinalKeys follows ReadInto, and adds the keys with which the user's recovery has left the cluster, if they are needed.
+func (r Reading) ReadFinalKeys(ctx context.Context, ev *evidence.Evidence) error {
+	if err := r.Reader.FinalKeys(Collecting(ctx, "members"), r.Cluster, ev.Restored, ev.Restoration); err != nil {
+		return fmt.Errorf("collect evidence: %w", err)
+	}
+	return nil
+}
+
+// recordContinued follows ReadInto, and adds the record of a runbook that has started the members on their own data.
+func (r *Reading) recordContinued(ctx context.Context, ev *evidence.Evidence) error {
+	if err := r.OmitOwnWrites(ctx, ev, nil); err != nil {
+		return err
+	}
+	ev.Restoration = &evidence.Restoration{Revision: min(r.At.Revision, ev.Canary.Revision-1), Compacted: r.At.Compacted, Started: true}
+	return r.ReadFinalKeys(ctx, ev)
 }
