@@ -72,8 +72,10 @@ type cell struct {
 	entry entryPoint
 	// hasBackupScript selects the second form of a runbook's test, in which the backup cannot be read.
 	hasBackupScript bool
-	// beforeBackup starts the backup script, and afterwards uses the restored cluster before check --restored.
+	// beforeBackup precedes a backup by a script, and afterwards uses the restored cluster in a runbook or before check --restored.
 	beforeBackup, afterwards string
+	// etcd is the path of a release's binary, next to its tools. If it is empty, the embedded etcd runs.
+	etcd string
 }
 
 func (c cell) test(t *testing.T) {
@@ -101,14 +103,21 @@ func (c cell) run(t *testing.T) drill.Report {
 	if c.entry == functions {
 		spec := smallSpec(t, c.members)
 		spec.Auth = c.auth
-		return runFunction(t, spec, restores()[c.code], steps)
+		spec.Etcd = c.etcd
+		return runFunction(t, spec, restoreFor(c.code), steps)
 	}
 	w := newWorkplace(t)
+	var etcd []string
+	if c.etcd != "" {
+		etcd = []string{"--etcd", c.etcd}
+		w.env[0] = "PATH=" + filepath.Dir(c.etcd) + ":" + os.Getenv("PATH")
+	}
 	command := commandFor(c.code)
 	size := []string{"--members", strconv.Itoa(c.members)}
 	rehearse := []string{"rehearse", "--keys", "100", "--workers", "4", "--auth=" + strconv.FormatBool(c.auth)}
+	rehearse = append(rehearse, etcd...)
 	backup := []string{"--backup-command", script(t, c.beforeBackup+"\n"+saveScript)}
-	withRunbook := []string{"--runbook", script(t, fmt.Sprintf(runbookScript, command))}
+	withRunbook := []string{"--runbook", script(t, fmt.Sprintf(runbookScript, command)+"\n"+c.afterwards)}
 	var bump []string
 	if c.needsBump {
 		bump = []string{"--bump-revision", "1000000"}
@@ -129,13 +138,14 @@ func (c cell) run(t *testing.T) drill.Report {
 		return w.drill(t, slices.Concat(rehearse, disaster, withRunbook))
 	}
 	urls := w.startCluster(t, c.members, c.auth)
+	fill := "export DRILL_ENDPOINTS=" + urls + "\n" + fillScript + "\n" + c.beforeBackup + "\n"
 	recovery := backUpScript + "\n" + fmt.Sprintf(restoreScript, command)
 	switch c.entry {
 	case checkRunbook:
-		w.sh(t, fillScript+"\n"+backUpScript)
-		return w.drill(t, append([]string{"check", "store/etcd.db"}, withRunbook...))
+		w.sh(t, fill+backUpScript)
+		return w.drill(t, slices.Concat([]string{"check", "store/etcd.db"}, etcd, withRunbook))
 	case checkRestored:
-		w.sh(t, fillScript+"\n"+recovery+"\n"+awaitScript+"\n"+c.afterwards)
+		w.sh(t, fill+recovery+"\n"+awaitScript+"\n"+c.afterwards)
 		return w.drill(t, append([]string{"check", "store/etcd.db", "--restored", urls}, bump...))
 	default:
 		w.sh(t, "put m1 /earlier") // an empty cluster then differs from an early backup
@@ -190,7 +200,7 @@ func newWorkplace(t *testing.T) *workplace {
 		needs.Missing(t, "the binary in ETCD_DRILL_PROGRAM")
 	}
 	dir := t.TempDir()
-	for _, name := range []string{"etcd", "etcdctl", "etcd-drill"} {
+	for _, name := range []string{"etcd", "etcdctl", "etcdutl", "etcd-drill"} {
 		must(0, os.Symlink(program, filepath.Join(dir, name)))
 	}
 	return &workplace{dir: dir, env: []string{"PATH=" + dir + ":" + os.Getenv("PATH"), "ETCD_DRILL_STATE_DIR=" + filepath.Join(dir, "state")}}

@@ -17,13 +17,24 @@ func TestEveryEntryPointGivesTheRowsVerdict(t *testing.T) {
 			if r.blind[entry] != "" {
 				continue
 			}
-			name := r.code + "=" + cmp.Or(string(r.kind), "passes") + "/" + strings.NewReplacer("`", "", " -", "").Replace(string(entry))
-			t.Run(name, cell{row: r, entry: entry}.test)
+			cells := []cell{{row: r, entry: entry}}
 			if entry == runbook {
-				t.Run(name+"+backup", cell{row: r, entry: entry, hasBackupScript: true}.test)
+				cells = append(cells, cell{row: r, entry: entry, hasBackupScript: true})
+			}
+			for _, c := range cells {
+				t.Run(r.code+"="+cmp.Or(string(r.kind), "passes")+"/"+c.name(), c.test)
 			}
 		}
 	}
+}
+
+// name returns the cell's entry point as the name of a test.
+func (c cell) name() string {
+	name := strings.NewReplacer("`", "", " -", "").Replace(string(c.entry))
+	if c.hasBackupScript {
+		return name + "+backup"
+	}
+	return name
 }
 
 func TestCompactionIsNotTakenForABump(t *testing.T) {

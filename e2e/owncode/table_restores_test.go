@@ -44,6 +44,7 @@ func restores() map[string]func(context.Context, request) error {
 		"smoke-test":          restoreAndUse(0),
 		"bump-and-smoke-test": restoreAndUse(1_000_000),
 		"only-smoke-test":     smokeTest,
+		"cleanup":             restoreAndCleanUp,
 		"alarm":               restoreAndEdit(addAlarm),
 		"error": func(ctx context.Context, r request) error {
 			return errors.Join(restore(ctx, r), errors.New("the last step failed"))
@@ -71,12 +72,18 @@ func restores() map[string]func(context.Context, request) error {
 			root.Password = []byte("$2a$04$" + strings.Repeat("a", 53)) // a well-formed bcrypt hash
 			return changeAuth(tx, "authUsers", "root", root)
 		}),
+		"no-password": restoreAndEdit(func(tx *bolt.Tx) error {
+			root := read[authpb.User](tx, "authUsers", []byte("root"))
+			root.Password = nil
+			root.Options = &authpb.UserAddOptions{NoPassword: true}
+			return changeAuth(tx, "authUsers", "root", root)
+		}),
 		"no-auth":   restoreAndEdit(func(tx *bolt.Tx) error { return tx.Bucket([]byte("auth")).Put([]byte("authEnabled"), []byte{0}) }),
 		"unflushed": restoreWithUnflushedWrite,
 	}
 }
 
-// envDefect makes this binary a restore command. Its value is a key of restores.
+// envDefect makes this binary a restore command. Its value is the argument of restoreFor.
 const envDefect = "OWNCODE_DEFECT"
 
 func restoreAsCommand(code string) {
@@ -88,11 +95,11 @@ func restoreAsCommand(code string) {
 		InitialCluster: os.Getenv("DRILL_INITIAL_CLUSTER"),
 		Token:          os.Getenv("DRILL_TOKEN"),
 	}
-	if r.Backup == "" { // a runbook without a backup script gets a file
+	if r.Backup == "" && r.Name != "" { // a runbook without a backup script gets a file
 		r.Backup = must(os.MkdirTemp(filepath.Dir(r.DataDir), "store-"))
 		must(0, os.Symlink(os.Getenv("DRILL_BACKUP"), snapshotIn(r.Backup)))
 	}
-	must(0, restores()[code](context.Background(), r))
+	must(0, restoreFor(code)(context.Background(), r))
 }
 
 // read decodes an entry of a bucket.
@@ -178,6 +185,12 @@ func smokeTest(ctx context.Context, r request) error {
 		must(client.Delete(ctx, "/health"))
 		must(client.Put(ctx, "/lock", "held", clientv3.WithLease(must(client.Grant(ctx, 3600)).ID)))
 	})
+	return nil
+}
+
+func restoreAndCleanUp(ctx context.Context, r request) error {
+	must(0, restore(ctx, r))
+	withMember(r.DataDir, clientv3.Config{}, func(client *clientv3.Client) { apply(ctx, client, []step{deleteKeys}) })
 	return nil
 }
 

@@ -29,15 +29,13 @@ func entryPoints() []entryPoint {
 
 // The reasons why an entry point cannot see a defect.
 const (
-	oneRestore     = "It sees only one restore."
-	hasClients     = "Clients may have made that change since the restore."
-	ownKeysOnly    = "It reads only its own keys."
-	anyBackup      = "It does not know which backup you meant to restore."
-	intactBackup   = "It does not test this. With a runbook, `damaged-backup` tests the fallback to an older backup."
-	noResponse     = "It contacts only client URLs, at which such members do not respond. The test does not pass."
-	noFlag         = "It cannot require a bump. The result says whether there was one."
-	noCluster      = "Your code ends before any member starts, so it has no cluster to test."
-	likeClient     = "Unless a bump follows, the key looks like a smoke test's, and passes. Only the restored files show the difference."
+	oneRestore  = "It sees only one restore, of an intact backup. With a runbook, `damaged-backup` tests the fallback to an older backup."
+	hasClients  = "Clients may have made that change since the restore."
+	ownKeysOnly = "It reads only its own keys."
+	anyRestore  = "It does not know which backup or bump you meant to restore. The result says whether there was a bump."
+	noResponse  = "It contacts only client URLs, at which such members do not respond. The test does not pass."
+	laterWrites = "Restored files must equal the old cluster's data. Only a recovery that starts the members may " +
+		"[write afterward](scripts.md#smoke-tests)."
 	noCode         = "It does not run your code."
 	ownDirectories = "It does not look into your directories, and sees only that the recovery has failed."
 	givenPassword  = "A rejected password may be a mistake in `--user`, so the result is NO VERDICT."
@@ -72,7 +70,7 @@ func table() []row {
 }
 
 func correctRows() []row {
-	runningOnly := blindSpots{commands: noCluster, functions: noCluster}
+	runningOnly := blindSpots{commands: laterWrites, functions: laterWrites}
 	return []row{
 		{text: "Is correct", code: "correct", members: 2},
 		{text: "Ends with a [smoke test](scripts.md#smoke-tests)", code: "smoke-test", blind: runningOnly},
@@ -99,19 +97,24 @@ func identityRows() []row {
 func dataRows() []row {
 	return []row{
 		{text: "Restores nothing", code: "nothing", kind: verdict.NotRestored},
-		{text: "Restores older data than the backup's", code: "older", kind: verdict.Outdated, blind: blindSpots{observe: anyBackup}},
-		{text: "Restores older data that is nearly empty", code: "nearly-empty", kind: verdict.Outdated, blind: blindSpots{observe: anyBackup}},
+		{text: "Restores older data than the backup's", code: "older", kind: verdict.Outdated, blind: blindSpots{observe: anyRestore}},
+		{text: "Restores older data that is nearly empty", code: "nearly-empty", kind: verdict.Outdated, blind: blindSpots{observe: anyRestore}},
 		{text: "Loses a key", code: "lost-key", kind: verdict.Missing},
 		{text: "Changes a value", code: "changed-value", kind: verdict.Changed},
 		{text: "Adds a key to the backup's revisions", code: "added-key", kind: verdict.Phantom, blind: blindSpots{observe: ownKeysOnly}},
 		{
 			text: "Adds a key after the backup's revisions, on a temporary etcd", code: "own-key", kind: verdict.Phantom,
-			blind: blindSpots{runbook: likeClient, checkRunbook: likeClient, checkRestored: likeClient, observe: ownKeysOnly},
+			blind: blindSpots{runbook: laterWrites, checkRunbook: laterWrites, checkRestored: laterWrites, observe: ownKeysOnly},
+		},
+		{
+			text: "Deletes or overwrites a key after it has restored it", code: "cleanup", kind: verdict.AlteredKeys,
+			blind: blindSpots{checkRestored: hasClients, observe: ownKeysOnly},
+			other: map[entryPoint]verdict.Kind{commands: verdict.Missing, functions: verdict.Missing}, whyOther: laterWrites,
 		},
 		{text: "Gives the members different data", code: "different-data", kind: verdict.Diverged, members: 2},
 		{
 			text: "Accepts a corrupt backup", code: "unchecked", kind: verdict.AcceptsCorrupt, steps: "backup: a; restore-corrupt: a; restore: a",
-			blind: blindSpots{runbook: intactBackup, checkRunbook: intactBackup, checkRestored: intactBackup, observe: intactBackup},
+			blind: blindSpots{runbook: oneRestore, checkRunbook: oneRestore, checkRestored: oneRestore, observe: oneRestore},
 		},
 		{
 			text: "Deletes the [old data](scripts.md#used-directories), and then fails", code: "deletes-old-data", kind: verdict.UsedDirectory,
@@ -125,7 +128,7 @@ func revisionRows() []row {
 	return []row{
 		{
 			text: "Does not bump the revision, although `--bump-revision` or a step asks for it", code: "no-bump", kind: verdict.Rewound,
-			needsBump: true, steps: "backup: a; restore: {name: a, bump: 1000000}", blind: blindSpots{observe: noFlag},
+			needsBump: true, steps: "backup: a; restore: {name: a, bump: 1000000}", blind: blindSpots{observe: anyRestore},
 		},
 		{
 			text: "Bumps the revision, but takes it back in a second restore", code: "fixed-bump", kind: verdict.Rewound,
@@ -143,6 +146,10 @@ func stateRows() []row {
 		{text: "Adds or changes a user or a role", code: "added-role", kind: verdict.LostUsers, auth: true, blind: keysOnly},
 		{
 			text: "Changes a password", code: "new-password", kind: verdict.LostUsers, auth: true,
+			blind: blindSpots{checkRestored: givenPassword},
+		},
+		{
+			text: "Removes a password", code: "no-password", kind: verdict.LostUsers, auth: true,
 			blind: blindSpots{checkRestored: givenPassword},
 		},
 		{text: "Turns authentication off", code: "no-auth", kind: verdict.Unprotected, auth: true, blind: keysOnly},
