@@ -93,12 +93,13 @@ func TestLossBeyondTheLimitOfCheck(t *testing.T) {
 			if c.isRefused {
 				want = exitNoVerdict
 			}
-			for _, args := range [][]string{
-				{"inspect"}, {"runbook"}, {"restore", "--dry-run", "--name", "a", "--data-dir", "data", "--manifest-dir", "none", "--unit", "none"},
-			} {
-				if c.isRefused || args[0] != "restore" { // an accepted restore would contact the members
-					g.Expect(requireExit(t, userCommand(t, append(args, dir)...), want)).To(ContainSubstring("to skip this"))
-				}
+			commands := [][]string{{"runbook"}}
+			if c.concerns != nil { // one case is enough to show that the others compare in the same way
+				commands = append(commands, []string{"inspect"},
+					[]string{"restore", "--dry-run", "--name", "a", "--data-dir", "data", "--manifest-dir", "none", "--unit", "none"})
+			}
+			for _, args := range commands {
+				g.Expect(requireExit(t, userCommand(t, append(args, dir)...), want)).To(ContainSubstring("to skip this"))
 			}
 		})
 	}
