@@ -46,9 +46,9 @@ func RecoveredEnd(old, recovered ledger.Stream[ledger.Record], entries ledger.St
 			tail.changes[r.Key] = nil
 		case r.Key.IsWorkloads():
 			isRenumbered = isRenumbered || !isInPlace
-			tail.startAfter(r)
+			tail.startAfter(r, isSame)
 		case isInPlace, isRenumbered && unseen[c]:
-			tail.startAfter(r)
+			tail.startAfter(r, true)
 		}
 		delete(unseen, c)
 	}
@@ -58,13 +58,15 @@ func RecoveredEnd(old, recovered ledger.Stream[ledger.Record], entries ledger.St
 
 // historyTail is the end of a recovered history, in which only the ledger can tell the workload's changes from the runbook's.
 type historyTail struct {
-	after   ledger.Record              // the last record that is known to be the old cluster's; zero if there is none
+	after   ledger.Record              // the last record that cannot be the runbook's; zero if there is none
+	isStray bool                       // the old cluster is not known to have made that change
 	records []ledger.Record            // the later changes to the workload's existing keys
 	changes map[ledger.Key][]KeyChange // the ledger's changes to those keys
 }
 
-func (t *historyTail) startAfter(r ledger.Record) {
+func (t *historyTail) startAfter(r ledger.Record, isOld bool) {
 	t.after = r
+	t.isStray = !isOld
 	t.records = t.records[:0]
 	clear(t.changes)
 }
@@ -81,13 +83,17 @@ func (t *historyTail) end(entries ledger.Stream[ledger.Entry]) (int64, error) {
 			return 0, err
 		}
 		for _, c := range ledger.Effects(e.Changes) {
-			if e.Owns && !c.Delete && c.Key == t.after.Key && c.Digest == t.after.Digest {
-				known = e.Revision
+			if !c.Delete && c.Key == t.after.Key && c.Digest == t.after.Digest {
+				known = cmp.Or(e.Revision, known)
+				t.isStray = false
 			}
 			if changes, isInTail := t.changes[c.Key]; isInTail && e.Outcome != ledger.Refused {
 				t.changes[c.Key] = append(changes, KeyChange{Rev: e.Revision, Change: c, Unknown: e.Outcome == ledger.Unknown})
 			}
 		}
+	}
+	if t.isStray { // such as the first write to an earlier restored cluster, whose later changes are not the runbook's either
+		return t.records[len(t.records)-1].Rev, nil
 	}
 	isRenumbered := end > 0 && known != end
 	isWorkloads := true // all records of the current revision so far

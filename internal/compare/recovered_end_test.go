@@ -31,6 +31,7 @@ func TestRecoveredEndOmitsOnlyTheRunbooksOwnWrites(t *testing.T) {
 		"a deletion that the ledger has later": {history("/w00/b=1", "health=ok", "/w00/a=2", "/w00/a"), 4},
 		"changes beyond the old history":       {history("/w00/b=1", "health=ok", "/w00/a=2", "saved=1", "/w00/b=3", "/w00/b=4", "/w00/a"), 8},
 		"the same, renumbered":                 {history("/w00/b=1", "/w00/a=2", "/w00/b=3", "/w00/b=4", "/w00/a", "/w00/b=4"), 6},
+		"an earlier recovery":                  {history("/w00/b=1", "etcd-drill/canary=1", "/w00/b etcd-drill/canary"), 4},
 		"keys that were put again":             {history("/w00/a=2", "/w00/b=1", "health=ok", "saved=1", "health=ok", "smoke=1"), 5},
 		"none of the old data":                 {history("smoke=1"), 0},
 	} {
