@@ -2,10 +2,12 @@ package verify
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 
 	"github.com/etcd-drill/etcd-drill/internal/compare"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
+	"github.com/etcd-drill/etcd-drill/internal/sys/human"
 	"github.com/etcd-drill/etcd-drill/internal/verdict"
 )
 
@@ -80,6 +82,22 @@ func (j *judge) checkFinalKeys() error {
 
 // keepRestoredKeys is the next step for a verdict.AlteredKeys.
 const keepRestoredKeys = "Remove the step that deletes or overwrites restored keys. A smoke test needs a key of its own."
+
+// explainAlteredKeys explains a recovery that has restored the data, and has then changed it.
+func (j *judge) explainAlteredKeys(v verdict.Verdict) *verdict.Explanation {
+	f, found := failureOf(v, verdict.AlteredKeys)
+	if !found {
+		return nil
+	}
+	keys := human.Plural(j.findings.countOf(noClaim, verdict.AlteredKeys), "restored key")
+	return &verdict.Explanation{
+		Condition:    verdict.ConditionChanged,
+		Text:         fmt.Sprintf("the recovery deleted or overwrote %s, starting with %q", keys, f.Key),
+		Next:         f.Do,
+		Loss:         j.olderLoss("missing or changed"),
+		Consequences: []verdict.Kind{verdict.AlteredKeys},
+	}
+}
 
 // hidesKeys reports whether the reference is a member on which later writes may hide restored keys, which only the ledger then has.
 func (r *reference) hidesKeys() bool { return r.member != "" && r.compactedAfterRestore() }

@@ -72,6 +72,9 @@ func TestRunbookMustKeepTheRestoredKeys(t *testing.T) {
 			if c.fails && (v.Outcome != verdict.Damaged || v.FindingCount != 1 || v.Findings[0].Kind != verdict.AlteredKeys) {
 				t.Errorf("%s, %s: got %s with %+v, want one altered key", name, form, v.Outcome, v.Findings)
 			}
+			if c.fails && !v.Explanation.Is(verdict.ConditionChanged) {
+				t.Errorf("%s, %s: got the explanation %+v, want changed data", name, form, v.Explanation)
+			}
 			if c.fails {
 				w.ev.Known = evidence.Risks{{Kind: verdict.AlteredKeys, Reason: "stale locks"}}
 			}
