@@ -138,7 +138,8 @@ cd "$2" && mkdir 1 && touch evidence.json report.html report.json runbook.log ve
 		outputs := filepath.Join(temp, "outputs")
 		cmd := exec.CommandContext(t.Context(), "bash", ".github/action/run.sh")
 		cmd.Env = []string{
-			"PATH=" + os.Getenv("PATH"), "RUNNER_TEMP=" + temp, "ETCD_DRILL_PROGRAM=" + program, "INPUT_BACKUP=" + backup, "GITHUB_OUTPUT=" + outputs,
+			"PATH=" + os.Getenv("PATH"), "RUNNER_TEMP=" + temp, "ETCD_DRILL_PROGRAM=" + program, "INPUT_BACKUP=" + backup,
+			"GITHUB_OUTPUT=" + outputs,
 		}
 		if out, err := cmd.CombinedOutput(); cmd.ProcessState.ExitCode() != 1 {
 			t.Fatalf("got %q, %v; want the program's exit code", out, err)

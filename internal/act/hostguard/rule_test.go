@@ -23,6 +23,7 @@ func refuses(r Rule, code string) bool {
 	return false
 }
 
+//nolint:funlen // a single table of cases
 func TestOnlyDownloadsReachOtherHosts(t *testing.T) {
 	for code, want := range map[string]reach{
 		"rsync -a a/ ./b:c": staysLocal,

@@ -17,6 +17,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/etcd-drill/etcd-drill/internal/sys/bounded"
 	"github.com/etcd-drill/etcd-drill/internal/sys/problem"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
@@ -239,7 +240,7 @@ func readBatch(args []string) (batch string, isKnown bool, err error) {
 		batch, err = copyInput()
 	case IsRegularFile(file) && !strings.HasPrefix(file, "/dev/"):
 		var data []byte
-		data, err = os.ReadFile(file)
+		data, err = bounded.ReadFile(file, bounded.Text)
 		batch = string(data)
 	default:
 		return "", false, nil
