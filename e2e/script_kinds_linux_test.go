@@ -59,18 +59,35 @@ func scriptKinds() map[string]scriptKind {
 	}
 }
 
+// cleansUp returns a script that starts two processes, creates a file, and removes that file after SIGTERM.
+func cleansUp(marker string) string {
+	return "trap 'sleep 0.5; rm " + marker + "; exit 1' TERM\nsh -c 'sleep 3600 &'\nsleep 3600 &\ntouch " + marker + "\nwait"
+}
+
+// expectCleanup interrupts a command that runs cleansUp.
+func expectCleanup(ctx SpecContext, p *invocation, marker string) {
+	GinkgoHelper()
+	Eventually(ctx, marker).Should(BeAnExistingFile())
+	p.Interrupt()
+	p.expectExit(ctx, 130)
+	Expect(marker).NotTo(BeAnExistingFile())
+	Expect(p.processes()).To(BeEmpty())
+}
+
 var _ = Describe("the runner", Label("nightly"), func() {
+	It("lets an upload clean up after Ctrl-C, and leaves no process", func(ctx SpecContext) {
+		cluster, _ := startOwnCluster(ctx, "a")
+		a := cluster[0]
+		marker := filepath.Join(a.home, "marker")
+		p := a.call("backup", "backups", a.clientURL, "--upload", cleansUp(marker))
+		expectCleanup(ctx, p, marker)
+	})
+
 	for name, kind := range scriptKinds() {
 		It("lets "+name+" clean up after Ctrl-C, and leaves no process", func(ctx SpecContext) {
 			u := processUser()
 			marker := filepath.Join(u.home, "marker")
-			p := kind.run(ctx, u, filepath.Join(u.home, "out"),
-				"trap 'sleep 0.5; rm "+marker+"; exit 1' TERM\nsh -c 'sleep 3600 &'\nsleep 3600 &\ntouch "+marker+"\nwait")
-			Eventually(ctx, marker).Should(BeAnExistingFile())
-			p.Interrupt()
-			p.expectExit(ctx, 130)
-			Expect(marker).NotTo(BeAnExistingFile())
-			Expect(p.processes()).To(BeEmpty())
+			expectCleanup(ctx, kind.run(ctx, u, filepath.Join(u.home, "out"), cleansUp(marker)), marker)
 		})
 
 		It("keeps the output of "+name+" out of every file but its log", func(ctx SpecContext) {
