@@ -157,6 +157,28 @@ func TestCompareAcceptsOneValueOnBothSidesOfACompaction(t *testing.T) {
 	}
 }
 
+func TestCompareFindsTheDeletionsThatABumpHasCompacted(t *testing.T) {
+	for name, writes := range map[string][]string{"before the backup": nil, "during the backup": {"a=2", "x=1", "x", "b"}} {
+		result := resultFor(newStore())
+		old := newStore().do(writes...)
+		lastRecord := int64(6)
+		if writes == nil {
+			result.Before = old.do("b").database()
+			lastRecord = 5
+		}
+		result.After, result.Last, result.Restored = old.database(), old.database(), old.database()
+		result.Restored.Revision, result.Restored.Compacted, result.Restored.History = lastRecord, lastRecord, streamOfValues[ledger.Record](nil)
+		if err := OwnCode(new(evidence.OwnCode), result); err == nil {
+			t.Errorf("%s: got no error for a database that is known to end too early", name)
+		}
+		result.Restored.MayEndLater = true
+		var o evidence.OwnCode
+		if err := OwnCode(&o, result); err != nil || o.At != old.revision {
+			t.Errorf("%s: got revision %d and %v, want revision %d", name, o.At, err, old.revision)
+		}
+	}
+}
+
 func TestCompareNamesTheDifference(t *testing.T) {
 	alarm := []ledger.Alarm{{Member: 1, Type: "NOSPACE"}}
 	for want, restored := range map[string]*store{
