@@ -88,6 +88,7 @@ func TestCommandName(t *testing.T) {
 	for command, want := range map[string]string{
 		"./restore.sh --from /mnt/backups": "restore.sh",
 		"TOKEN=secret ./backup.sh":         "backup.sh",
+		"env TOKEN=secret ./backup.sh":     "backup.sh",
 		withSpace:                          "my restore.sh",
 	} {
 		if got := CommandName(command); got != want {
