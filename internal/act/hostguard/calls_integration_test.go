@@ -152,7 +152,13 @@ func useMocks(t *testing.T) string {
 	return mocks
 }
 
-func TestEveryCallThatChangesAHostNeedsItsComment(t *testing.T) {
+// scp and etcdctl stand for the two rules. The nightly test has the rest of the table.
+func TestCallThatChangesAHostNeedsItsComment(t *testing.T) {
+	checkCalls(t, func(tool, way string) bool { return tool == "scp" || tool == "etcdctl" || way == "directly" || way == "after a new PATH" })
+}
+
+// checkCalls tests the selected cells of the table of tools and ways.
+func checkCalls(t *testing.T, selects func(tool, way string) bool) {
 	mocks := useMocks(t)
 	for tool, arguments := range changingArguments() {
 		others := slices.DeleteFunc(guardedTools(), func(name string) bool { return name == tool })
@@ -165,6 +171,9 @@ func TestEveryCallThatChangesAHostNeedsItsComment(t *testing.T) {
 			comments["# "+allowMarker] = tool != "etcdctl"
 		}
 		for way, text := range ways() {
+			if !selects(tool, way) {
+				continue
+			}
 			t.Run(tool+" "+way, func(t *testing.T) {
 				for comment, permits := range comments {
 					isCalled, err := runGuarded(t, mocks, comment, strings.NewReplacer("TOOL", tool, "ARGS", arguments).Replace(text))
