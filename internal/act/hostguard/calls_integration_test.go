@@ -154,7 +154,9 @@ func useMocks(t *testing.T) string {
 
 // scp and etcdctl stand for the two rules. The nightly test has the rest of the table.
 func TestCallThatChangesAHostNeedsItsComment(t *testing.T) {
-	checkCalls(t, func(tool, way string) bool { return tool == "scp" || tool == "etcdctl" || way == "directly" || way == "after a new PATH" })
+	checkCalls(t, func(tool, way string) bool {
+		return tool == "scp" || tool == "etcdctl" || way == "directly" || way == "after a new PATH"
+	})
 }
 
 // checkCalls tests the selected cells of the table of tools and ways.
