@@ -2,6 +2,8 @@ package process
 
 import (
 	"bufio"
+	"context"
+	"errors"
 	"os"
 	"os/exec"
 	"strconv"
@@ -10,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
@@ -31,6 +34,17 @@ func TestSweepKillsChildOfWrapper(t *testing.T) {
 	defer subprocess.SignalGroup(wrapper.Process.Pid, syscall.SIGKILL) //nolint:errcheck // it may have been swept
 	check(t, wrapper.Process.Kill())
 	_ = wrapper.Wait() // it was killed
+	// A process has no environment while it is in execve.
+	check(t, await.Until(t.Context(), await.Condition{Name: "the child to become sleep"}, func(context.Context) error {
+		dir := "/proc/" + strconv.Itoa(pid)
+		if args, _ := os.ReadFile(dir + "/cmdline"); !strings.HasPrefix(string(args), "sleep") {
+			return errors.New("it is still the shell")
+		}
+		if env, _ := os.ReadFile(dir + "/environ"); len(env) == 0 {
+			return errors.New("it has no environment yet")
+		}
+		return nil
+	}))
 
 	remaining, err := rt.Left(t.Context(), run)
 	check(t, err)
