@@ -87,7 +87,8 @@ func (c command) runsInput() bool {
 		return false
 	}
 	found, operands := c.shellArguments()
-	return !found.has("c") && (found.has("s") || len(operands) == 0 || operands[0] == "/dev/stdin")
+	hasNoFile := found.has("s") || len(operands) == 0 || operands[0] == "/dev/stdin"
+	return hasNoFile && !found.has("c")
 }
 
 // code returns the shell code that a command such as sh -c or eval runs, or "".

@@ -39,6 +39,15 @@ type reference struct {
 	isUnmarked bool
 }
 
+// isCoveredBy reports whether an earlier reference already reads the same file, at least as strictly.
+func (r reference) isCoveredBy(earlier reference) bool {
+	addsShell := r.isShell && earlier.isDirect && !earlier.isShell
+	addsBypass := r.from.bypass != "" && earlier.from.bypass == ""
+	addsUnseen := r.from.isUnseen && !earlier.from.isUnseen
+	isStricter := addsShell || addsBypass || addsUnseen
+	return r.path == earlier.path && !isStricter
+}
+
 // readCommand reads a command line, the files in it, and the scripts that those refer to. The command line comes last.
 func readCommand(argv []string) []source {
 	launched := command{args: argv}.launched()
@@ -68,10 +77,7 @@ func readCommand(argv []string) []source {
 func (s source) follow(files []reference) (sources []source) {
 	add := func(found []reference) {
 		for _, next := range found {
-			if !slices.ContainsFunc(files, func(file reference) bool {
-				return file.path == next.path && (file.isShell || !next.isShell || !file.isDirect) &&
-					(file.from.bypass != "" || next.from.bypass == "") && (file.from.isUnseen || !next.from.isUnseen)
-			}) {
+			if !slices.ContainsFunc(files, next.isCoveredBy) {
 				files = append(files, next)
 			}
 		}
@@ -96,7 +102,7 @@ func (s source) follow(files []reference) (sources []source) {
 }
 
 // readFile reads a file up to its first line with a NUL byte, which skips a binary and the payload of a self-extracting script. tools
-// are those of the other files.
+// holds the other files' variables.
 func readFile(file reference, tools map[string]string) source {
 	s := source{reference: file}
 	s.tools = maps.Clone(tools)
@@ -172,7 +178,8 @@ func (s *source) references() (files []reference) {
 				paths = slices.DeleteFunc(s.candidates(word[strings.LastIndex(word, "=")+1:]), func(path string) bool { return !IsRegularFile(path) })
 				found[word] = paths
 			}
-			if c.sources() && word == shellFile && len(paths) == 0 && (hasUnknown(word) || !filepath.IsAbs(word)) {
+			mayBeElsewhere := len(paths) == 0 && (hasUnknown(word) || !filepath.IsAbs(word))
+			if c.sources() && word == shellFile && mayBeElsewhere {
 				s.notePath(unknown, c.line)
 			}
 			for _, path := range paths {

@@ -59,8 +59,9 @@ func (c command) localWords() []string {
 		return words
 	}
 	for i, arg := range c.args {
+		isCode := i > 0 && (c.args[i-1] == "-c" || c.args[i-1] == "-e")
 		switch {
-		case i > 0 && !c.prints() && (c.args[i-1] == "-c" || c.args[i-1] == "-e"):
+		case isCode && !c.prints():
 			words = append(words, tokens(arg)...)
 		case !strings.ContainsAny(arg, " \t\n") || strings.HasPrefix(arg, "/"):
 			words = append(words, arg)

@@ -101,10 +101,11 @@ func (paths searchPaths) hide(tool string) bool {
 	}
 	return slices.ContainsFunc(paths, func(path string) bool {
 		for _, dir := range filepath.SplitList(path) {
+			isUncertain := hasUnknown(dir) || !filepath.IsAbs(dir)
 			switch {
 			case dir == inheritedPath && (tool == "etcdctl" || finds(tool)): // only an installed tool has a stand-in
 				return false
-			case dir != inheritedPath && (hasUnknown(dir) || !filepath.IsAbs(dir) || finds(filepath.Join(dir, tool))):
+			case dir != inheritedPath && (isUncertain || finds(filepath.Join(dir, tool))):
 				return true
 			}
 		}

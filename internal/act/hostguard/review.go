@@ -24,7 +24,8 @@ func (r Rule) Review(argv []string) error {
 	all.adapted = all.adapted || r.Role == Verify
 	refusal := r.review(all)
 	exposed := slices.IndexFunc(r.Members, func(m Member) bool { return m.Writable })
-	if refusal == nil && r.Role.restores() && exposed >= 0 && !all.permit.General {
+	isAtRisk := r.Role.restores() && exposed >= 0 && !all.permit.General
+	if refusal == nil && isAtRisk {
 		refusal = &Refusal{Finding: "this machine has its own etcd member: " + r.Members[exposed].Description, OnMemberHost: true}
 	}
 	if refusal == nil {
@@ -96,7 +97,8 @@ func (r Rule) reviewCommand(c command, s source, all script) *Refusal {
 	if s.isDirect && s.isText { // a different file of the command line, such as a wrapper for its interpreter, keeps the tools reachable
 		paths = slices.Concat(s.paths, all.sources[len(all.sources)-1].paths)
 	}
-	isFunction := slices.Contains(all.functions, c.program()) && (!c.isLaunched || c.bypass == "" && !c.escapes(paths))
+	isUnguardedProgram := c.isLaunched && (c.bypass != "" || c.escapes(paths))
+	isFunction := slices.Contains(all.functions, c.program()) && !isUnguardedProgram
 	if isFunction { // it may replace the tool of that name
 		c.args = append([]string{"function"}, c.args[1:]...)
 	}
@@ -108,7 +110,8 @@ func (r Rule) reviewCommand(c command, s source, all script) *Refusal {
 		return r.reviewCall(call, paths, all)
 	}
 	refusal := cmp.Or(r.checkMembers(c), r.reviewCall(call, paths, all))
-	if name := hostMention(c); refusal == nil && name != "" && !all.adapted && !r.Permit.General {
+	mayMentionHosts := all.adapted || r.Permit.General
+	if name := hostMention(c); refusal == nil && name != "" && !mayMentionHosts {
 		return &Refusal{Finding: "mentions " + name + ", and no DRILL_* variable is used"}
 	}
 	return refusal
@@ -118,7 +121,8 @@ func (r Rule) reviewCommand(c command, s source, all script) *Refusal {
 func (c command) inArguments() command {
 	start := slices.IndexFunc(c.args, isGuarded)
 	onlyLooks := c.prints() || slices.Contains([]string{":", "[", "test", "type", "which", "hash", "grep"}, c.tool())
-	if start <= 0 || start == len(c.args)-1 || onlyLooks || isGuardedName(c.tool()) {
+	hasCall := start > 0 && start < len(c.args)-1
+	if !hasCall || onlyLooks || isGuardedName(c.tool()) {
 		return c
 	}
 	c.args = c.args[start:]

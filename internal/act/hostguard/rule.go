@@ -80,7 +80,8 @@ func (r Rule) checkTool(c command, isFinal bool) *Refusal {
 
 // checkSudo refuses root's permissions for a script that may use them on one of this machine's members.
 func (r Rule) checkSudo(c command) *Refusal {
-	if c.sudo == "" || r.Permit.allows(c.sudo) || !r.Role.restores() || len(r.Members) == 0 {
+	isAtRisk := r.Role.restores() && len(r.Members) > 0
+	if c.sudo == "" || r.Permit.allows(c.sudo) || !isAtRisk {
 		return nil
 	}
 	finding := "runs " + c.sudo + ", and this machine has its own etcd member: " + r.Members[0].Description

@@ -62,7 +62,9 @@ func (r Rule) Install(parent, path, program, record string) (Installed, error) {
 	s := settings{Rule: r, Tools: map[string]string{}, Record: record}
 	for _, name := range append(guardedTools(), probe) {
 		s.Tools[name] = FindTool(path, name)
-		if name != probe && s.Tools[name] == "" || r.Role != Backup && slices.Contains(storageTools(), name) {
+		isAbsent := name != probe && s.Tools[name] == ""
+		isUnguarded := r.Role != Backup && slices.Contains(storageTools(), name)
+		if isAbsent || isUnguarded {
 			continue
 		}
 		if IsRegularFile("/bin/sh") { // unlike an interpreter line, a shell accepts any path
