@@ -35,6 +35,7 @@ func TestFilesThatOnlyOwnCodeReads(t *testing.T) {
 		"older encrypted backup":     {files: []packedFile{snapshot, fileOfDay("old.db.age", encrypted, 0)}, inside: "etcd.db"},
 		"newer encrypted backup":     {files: []packedFile{snapshot, fileOfDay("new.db.age", encrypted, 2)}},
 		"series that changes format": {files: []packedFile{db(t, "etcd-2026-12-15.db", 1), fileOfDay("etcd-2026-12-16.db", unknown, 2)}},
+		"large zstd window":          {files: []packedFile{fileOfDay("etcd.db.zst", string(zstdedWithLargeWindow(t, snapshot.data)), 1)}},
 		"repository":                 {files: []packedFile{fileOfDay("config", unknown, 0), fileOfDay("data/00/00ab", unknown, 1)}},
 	} {
 		for _, given := range inDirectoryAndArchive(t, c.files) {
@@ -54,6 +55,22 @@ func TestOwnCodeDoesNotExcuseAMissingBackup(t *testing.T) {
 		offer := Offer{Path: inDirectoryAndArchive(t, files)[0], Dir: t.TempDir(), Worker: offlinetest.Worker(t), HasOwnCode: true}
 		if _, err := Receive(t.Context(), offer); !errors.Is(err, want) {
 			t.Errorf("%s: got %v, want %v", files[0].name, err, want)
+		}
+	}
+}
+
+// A script may fall back to the older backup, which must not pass as a format that only the script reads.
+func TestOwnCodeDoesNotExcuseACorruptArchive(t *testing.T) {
+	older := db(t, "etcd-2026-12-15.db", 1)
+	for name, data := range map[string][]byte{
+		"zip": zipped(t, older), "lz4": lz4ed(t, older.data), "gz": gzipped(t, []byte("age-encryption.org/v1\n")),
+	} {
+		newest := fileOfDay("etcd-2026-12-16.db."+name, string(data[:len(data)/2]), 2)
+		for _, files := range [][]packedFile{{newest}, {older, newest}} {
+			offer := Offer{Path: inDirectoryAndArchive(t, files)[0], Dir: t.TempDir(), Worker: offlinetest.Worker(t), HasOwnCode: true}
+			if got, err := Receive(t.Context(), offer); !errors.Is(err, recovery.ErrNotBackup) {
+				t.Errorf("%s in a directory of %d: got %+v, %v", name, len(files), got, err)
+			}
 		}
 	}
 }
