@@ -55,12 +55,14 @@ func (o *Observation) restarted(result conclusion) string {
 		return "the cluster was replaced"
 	}
 	before, after := observe.VoterIDs(o.oldCluster.List), observe.VoterIDs(result.state.Reference.List)
-	if len(result.stayedUp) >= min(len(before), len(after)) {
+	// A removed member that hangs, or whose host is gone, has closed no connection.
+	kept := slices.DeleteFunc(slices.Clone(result.stayedUp), func(id identity.MemberID) bool { return !slices.Contains(after, id) })
+	if len(kept) >= min(len(before), len(after)) {
 		return ""
 	}
 	var names []string
 	for _, m := range o.oldCluster.List {
-		if !m.IsLearner && !slices.Contains(result.stayedUp, identity.MemberID(m.ID)) {
+		if !m.IsLearner && !slices.Contains(kept, identity.MemberID(m.ID)) {
 			names = append(names, m.Name)
 		}
 	}

@@ -28,7 +28,7 @@ func outageSpan(state observe.State) (span observe.Interruption, found bool) {
 		}
 		return span, true
 	}
-	periods := slices.Clone(state.Stalls)
+	periods := stalls(state)
 	switch {
 	case endsWithHandover(state):
 		return span, false
@@ -42,6 +42,20 @@ func outageSpan(state observe.State) (span observe.Interruption, found bool) {
 	return slices.MaxFunc(periods, func(a, b observe.Interruption) int { return cmp.Compare(a.Duration(), b.Duration()) }), true
 }
 
+// stalls returns the periods without writes in which no member restarted. However short it is, the longest gap is one of them if it has
+// outlasted the outages, because a target must not be easier to meet with an outage than without one.
+func stalls(state observe.State) []observe.Interruption {
+	gap := state.LongestGap
+	overlapsGap := func(i observe.Interruption) bool {
+		return !i.Start.After(gap.End.Acknowledged) && !gap.Start.After(i.End.Acknowledged)
+	}
+	hasRecovered := len(state.Outages) > 0 && state.Down == nil && !endsWithHandover(state)
+	if !hasRecovered || gap.Duration() == 0 || slices.ContainsFunc(slices.Concat(state.Stalls, state.Outages), overlapsGap) {
+		return slices.Clone(state.Stalls)
+	}
+	return append(slices.Clone(state.Stalls), gap)
+}
+
 // endsWithHandover reports whether the final cluster began to serve while the cluster before it still did.
 func endsWithHandover(state observe.State) bool {
 	return state.Down == nil && len(state.Outages) > 0 && state.Outages[len(state.Outages)-1].Handover
@@ -53,6 +67,12 @@ func qualifyRTO(rto report.RTO, state observe.State, err error) report.RTO {
 	span, _ := outageSpan(state)
 	rto.Outages = listOutages(state, span)
 	switch {
+	case endsWithHandover(state) && len(rto.Outages) > 0:
+		rto = rto.AsUnmeasured("the final cluster began to serve while the previous one still did, so only the earlier outages were measured")
+		for _, outage := range rto.Outages {
+			rto.AtLeast = max(rto.AtLeast, outage.Duration)
+		}
+		return rto
 	case endsWithHandover(state):
 		return rto.AsUnmeasured("the first cluster kept serving until the second one did, so there was no outage to measure")
 	case errors.Is(err, errRejected):
@@ -105,7 +125,7 @@ func (o *Observation) logOutage(span observe.Interruption) error {
 
 // listOutages returns the outages and stalls that have ended, in chronological order. span is the result of outageSpan.
 func listOutages(state observe.State, span observe.Interruption) (outages []report.Downtime) {
-	ended := slices.Concat(state.Stalls, state.Outages)
+	ended := slices.Concat(stalls(state), state.Outages)
 	if endsWithHandover(state) {
 		ended = ended[:len(ended)-1]
 	}

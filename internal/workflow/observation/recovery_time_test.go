@@ -46,6 +46,20 @@ func TestRecoveryTimeAgainstATargetOfTenSeconds(t *testing.T) {
 			state:   observe.State{Outages: periods{between(0, 5, 0)}, Stalls: periods{between(100, 112, 0)}},
 			seconds: 12, excluded: []bool{true, false}, want: report.Failed,
 		},
+		"longer gap": {
+			state:   observe.State{Outages: periods{between(0, 1, 0)}, LongestGap: between(100, 102, 0)},
+			seconds: 2, excluded: []bool{true, false}, want: report.Passed,
+		},
+		"the gap of the outage": {
+			state:   observe.State{Outages: periods{between(0, 5, 0)}, LongestGap: between(0, 6, 0)},
+			seconds: 5, excluded: []bool{false}, want: report.Passed,
+		},
+		"second cluster after a short outage": {
+			state: observe.State{Outages: periods{between(-30, -25, 0), handover}}, excluded: []bool{true}, want: report.NoVerdict,
+		},
+		"second cluster after a long outage": {
+			state: observe.State{Outages: periods{between(-30, -15, 0), handover}}, excluded: []bool{true}, want: report.Failed,
+		},
 		"short pause later": {
 			state:   observe.State{Outages: periods{between(0, 5, 0)}, GapAtMost: 8 * time.Second},
 			seconds: 5, excluded: []bool{false}, want: report.Passed,
