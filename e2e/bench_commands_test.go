@@ -59,7 +59,21 @@ etcdutl snapshot restore "$DRILL_DATA_DIR.db" --data-dir "$DRILL_DATA_DIR" --nam
 		p := bench(u, args...)
 		p.expectExit(ctx, 2)
 		Expect(p.Err).To(gbytes.Say("--tls=false"))
-		bench(u, append(args, "--tls=false")...).expectExit(ctx, 0)
+		p = bench(u, append(args, "--tls=false")...)
+		p.expectExit(ctx, 0)
+		Expect(p.benchmark().WithoutTLS).To(BeTrue())
+	})
+
+	It("accepts a known finding, and warns only about the entry that matched nothing", Label("nightly"), func(ctx SpecContext) {
+		u := processUser()
+		p := u.run("bench", u.put("etcd.db", editedSnapshot(addAlarm)), "--members", "1", "--count", "1",
+			"--restore-command", u.putScript("restore.sh", `base64 <"$DRILL_BACKUP" >"$DRILL_STORE/encoded"`+"\n"+restoreEncoded),
+			"--known", u.put("known.yaml", []byte("[{kind: bad-source, reason: An old alarm}, {kind: stale-id, reason: One token}]")))
+		p.expectExit(ctx, 0)
+		b := p.benchmark()
+		Expect(b.Known).To(HaveLen(1))
+		Expect(b.Warnings).To(ContainElement(ContainSubstring("entry 2 (stale-id)")))
+		Expect(b.Warnings).NotTo(ContainElement(Or(ContainSubstring("entry 1"), ContainSubstring("--rpo"))))
 	})
 
 	It("has no verdict if a timed restore fails", Label("nightly"), func(ctx SpecContext) {
@@ -76,6 +90,7 @@ etcdutl snapshot restore "$DRILL_DATA_DIR.db" --data-dir "$DRILL_DATA_DIR" --nam
 		p := bench(u, "--backup-command", u.putScript("save.sh", text), "--restore-command", recoveryExample("restore-member.sh"))
 		p.expectExit(ctx, 1)
 		Expect(must(drill.Judge(filepath.Join(u.home, p.benchmark().Evidence))).Findings).To(ContainElement(HaveField("Kind", verdict.BadBackup)))
+		Expect(p.Err).To(gbytes.Say(`Backup saved\? +no`))
 	},
 		Entry("that reports an error", `test -z "$DRILL_STORE"`),
 		Entry("that writes nothing", `test -d "$DRILL_STORE"`),

@@ -44,7 +44,7 @@ var _ = Describe("check --restore-command", func() {
 		Expect(digest(file)).To(Equal(before))
 		p.expectNothingLeft(ctx)
 		expectNoCopies(p.out)
-		Expect(string(p.Out.Contents())).To(MatchRegexp(`547 keys on 3 of 3 members; not compared .* the restored backup is unknown`))
+		Expect(string(p.Out.Contents())).To(MatchRegexp(`547 keys on 3 of 3 members, the same on each; not compared .* the restored backup is unknown`))
 		r := p.report()
 		Expect(r.Scripts.RestoreCommand).To(ContainElement(HaveField("SHA256", digest(command))))
 		Expect(r.RTO.Calls).To(HaveLen(3))
@@ -58,7 +58,7 @@ var _ = Describe("check --restore-command", func() {
 
 	DescribeTable("fails the restore of such a backup", Label("nightly"),
 		func(ctx SpecContext, isCorrect string, kind verdict.Kind) {
-			empty := u.put("empty.db.gz", gzipped(snapshotWithoutKeys()))
+			empty := u.put("empty.db.gz", gzipped(editedSnapshot(dropKeys)))
 			p := u.run("check", store, "--restore-command", unsealing(isCorrect+` || cp `+empty+` "$DRILL_STORE/etcd.db.gz"`, ""), "--members", "2")
 			p.expectExit(ctx, 1)
 			Expect(p.report().Verdict.Findings).To(ConsistOf(HaveField("Kind", kind)))
@@ -68,17 +68,19 @@ var _ = Describe("check --restore-command", func() {
 	)
 })
 
-// snapshotWithoutKeys returns kubernetesBackup without its keys.
-func snapshotWithoutKeys() []byte {
-	path := tempPath("empty.db")
+func dropKeys(tx *bolt.Tx) error {
+	Expect(tx.DeleteBucket([]byte("key"))).To(Succeed())
+	_, err := tx.CreateBucket([]byte("key"))
+	return err
+}
+
+// editedSnapshot returns a changed copy of kubernetesBackup, with a valid checksum.
+func editedSnapshot(edit func(*bolt.Tx) error) []byte {
+	path := tempPath("edited.db")
 	snapshot := must(os.ReadFile(kubernetesBackup))
 	Expect(os.WriteFile(path, snapshot[:len(snapshot)-sha256.Size], 0o600)).To(Succeed())
 	db := must(bolt.Open(path, 0o600, nil))
-	Expect(db.Update(func(tx *bolt.Tx) error {
-		Expect(tx.DeleteBucket([]byte("key"))).To(Succeed())
-		_, err := tx.CreateBucket([]byte("key"))
-		return err
-	})).To(Succeed())
+	Expect(db.Update(edit)).To(Succeed())
 	Expect(db.Close()).To(Succeed())
 	data := must(os.ReadFile(path))
 	checksum := sha256.Sum256(data)

@@ -33,6 +33,8 @@ type Benchmark struct {
 	// first by the sum of their calls. BackupCommand has saved the generated data for them, if it is set.
 	RestoreCommands []Command `json:"restoreCommands,omitempty"`
 	BackupCommand   *Command  `json:"backupCommand,omitempty"`
+	// WithoutTLS is set if the commands have restored generated data with --tls=false.
+	WithoutTLS bool `json:"withoutTLS,omitempty"`
 	// KnownFile is the value of --known, and Known describes the findings that it has accepted.
 	KnownFile string   `json:"knownFile,omitempty"`
 	Known     []string `json:"known,omitempty"`
@@ -48,7 +50,7 @@ type Benchmark struct {
 	// Failure is the reason why the run stopped early or is incomplete, if so. Evidence is the directory of a verification that did not pass.
 	Failure  string `json:"failure,omitempty"`
 	Evidence string `json:"evidence,omitempty"`
-	// Warnings are those from the verification of the user's backup.
+	// Warnings are those from the verifications.
 	Warnings []string `json:"warnings,omitempty"`
 	// Format is the evidence format, and Inventory measures each field as it was stored. The earliest benchmarks have neither.
 	Format    int            `json:"format,omitempty"`

@@ -178,5 +178,8 @@ func (b Benchmark) commandFlags() (words []string) {
 		}
 		words = append(words, "--restore-command", value)
 	}
+	if b.WithoutTLS {
+		words = append(words, "--tls=false")
+	}
 	return words
 }

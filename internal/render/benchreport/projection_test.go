@@ -84,6 +84,9 @@ func TestTheCommandRepeatsTheSettings(t *testing.T) {
 	b.Configurations[2].ValueBytes = 128
 	NewWithT(t).Expect(b.measureCommand("2GiB")).To(Equal("`etcd-drill bench --sizes 2GiB --value-size 128B,1KiB --members 1,3 " +
 		"--etcd 3.6,/opt/pr --etcd-flag election-timeout=5000 --runtime process --dir '/mnt/my ssd' --rto 1m0s`"))
+	b.RestoreCommands = []Command{{Name: "restore.sh", Line: "./restore.sh"}}
+	b.WithoutTLS = true
+	NewWithT(t).Expect(b.measureCommand("2GiB")).To(ContainSubstring(" --restore-command ./restore.sh --tls=false "))
 }
 
 func TestALargerDatabaseNeverShowsAShorterTime(t *testing.T) {

@@ -39,7 +39,9 @@ func (c *backupCheck) Report(runErr error) report.Report {
 	out.Phases = append(d.Events().Durations(artifacts.BackupPhases()), out.Phases...)
 	if b := d.Spec().UserBackup; b.Living == nil && b.Input == nil && out.Backup.RestorePoint != 0 {
 		out = report.WithTitle(out, spec.FileTitle(c.specAsFound(), report.DescribeFile(out)))
-		report.TellAge(&out, d.Opts().Goals.RPO != nil)
+		if !spec.IsForBenchmark(b) {
+			report.TellAge(&out, d.Opts().Goals.RPO != nil)
+		}
 	}
 	out = c.FinishReport(out, runErr)
 	if c.Recovery.Own != nil { // the plan has the digest of a restored database
