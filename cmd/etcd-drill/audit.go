@@ -118,7 +118,9 @@ func (a *auditCommand) selected(p auditPlan) ([]auditEntry, error) {
 	for _, test := range tests {
 		isPending[test.Name] = true
 	}
-	return slices.DeleteFunc(slices.Clone(p.entries), func(e auditEntry) bool { return !isPending[e.Name] }), err
+	return slices.DeleteFunc(slices.Clone(p.entries), func(e auditEntry) bool {
+		return !isPending[e.Name] && slices.Equal(e.args(), maskedWords(e.args())) // a masked value may have changed unnoticed
+	}), err
 }
 
 // auditPreview is the result of audit --dry-run.

@@ -49,3 +49,14 @@ func TestLatestRunIsChosenByStartTime(t *testing.T) {
 		}
 	}
 }
+
+func TestLatestRunCanBeAnAudit(t *testing.T) {
+	t.Parallel()
+	dir := planDir(t, map[string]string{"plan.yaml": "check: {orders: {backup: missing.db}}"})
+	runAudit(t, dir, nil, exitNoVerdict, "plan.yaml")
+	cmd := program(t, "report")
+	cmd.Dir = dir
+	if out, err := cmd.CombinedOutput(); cmd.ProcessState.ExitCode() != exitNoVerdict || !strings.Contains(string(out), "orders") {
+		t.Errorf("got %v, want the audit's result:\n%s", err, out)
+	}
+}

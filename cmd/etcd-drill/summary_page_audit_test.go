@@ -20,6 +20,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/etcd/etcdtest"
 	"github.com/etcd-drill/etcd-drill/internal/render"
 	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/internal/verdict"
 )
 
@@ -296,5 +297,53 @@ func TestMissingBackupHasARow(t *testing.T) {
 	runInProcess(t, nil, exitUsage, "check", filepath.Join(dir, "gone"), "--test-name", "orders", "--out", filepath.Join(dir, "orders"))
 	if text, _ := runInProcess(t, nil, exitNoVerdict, "report", dir); !strings.Contains(text, "\nNO VERDICT: orders. ") {
 		t.Errorf("want a row for the test in:\n%s", text)
+	}
+}
+
+// The option --s3-key looks like a secret, but selects the backup.
+func TestMaskedArgumentsIdentifyNoTest(t *testing.T) {
+	t.Parallel()
+	dir := planDir(t, map[string]string{"verify.sh": "#!/bin/sh\n"})
+	testOf := func(name, arguments string) report.Test {
+		flags := &drillFlags{proc: &process{}, naming: testNaming{name: name}, script: filepath.Join(dir, "verify.sh") + " " + arguments}
+		return flags.testOf(spec.DefaultSpec())
+	}
+	staging, production := testOf("", "--s3-key staging/etcd.db"), testOf("", "--s3-key production/etcd.db")
+	if staging != production || testOf("orders", "-p hunter22") != testOf("orders", "-p hunter23") {
+		t.Errorf("a stored test could confirm a guess of a secret: %+v", staging)
+	}
+	runs := t.TempDir()
+	for i, outcome := range []verdict.Outcome{verdict.Damaged, verdict.Intact} {
+		r := report.Report{SchemaVersion: report.SchemaVersion, Kind: report.KindRehearsal, Test: []report.Test{production, staging}[i]}
+		r.Execution.StartedAt = time.Unix(int64(1+i), 0)
+		r.Verdict.Outcome = outcome
+		if err := artifacts.WriteUnstarted(filepath.Join(runs, fmt.Sprint(i)), "id", r); err != nil {
+			t.Fatal(err)
+		}
+	}
+	runInProcess(t, nil, exitFailed, "report", runs)
+}
+
+func TestFailedRepeatsAnEntryWithMaskedSettings(t *testing.T) {
+	const plan = "check: {plain: {backup: a.db}, masked: {backup: a.db, verify: ./verify.sh --s3-key staging/etcd.db}}"
+	t.Chdir(planDir(t, map[string]string{"plan.yaml": plan, "verify.sh": "#!/bin/sh\n"}))
+	command := auditCommand{failed: true, out: t.TempDir()}
+	d := drawnDirectory{t: t}
+	p, err := loadAuditPlan(t.Context(), processOfEntries(newProcess(t), nil), "plan.yaml", command.out)
+	d.check(err)
+	audit, err := artifacts.BeginAudit(command.out, p.record, "test", false)
+	d.check(err)
+	for _, test := range p.record.Tests {
+		attempt, err := audit.Start(test)
+		d.check(err)
+		r := report.Report{SchemaVersion: report.SchemaVersion, Kind: report.KindRehearsal, Test: report.Test{Name: test.Name}}
+		r.Verdict.Outcome = verdict.Intact
+		d.check(artifacts.WriteUnstarted(attempt.Out(), "id", r))
+		_, err = attempt.End(report.Passed, "")
+		d.check(err)
+	}
+	d.check(audit.Close())
+	if got, err := command.selected(p); err != nil || len(got) != 1 || got[0].Name != "masked" {
+		t.Errorf("got %+v, %v; want only the entry whose argument may have changed", got, err)
 	}
 }

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"strings"
@@ -56,16 +55,9 @@ func checkTestName(name string) error {
 
 // apply returns the test with the name, if there is one.
 func (n testNaming) apply(test report.Test) report.Test {
-	if n.name == "" {
-		return test
-	}
-	test.Name = n.name
-	test.Part = cmp.Or(test.Disaster, test.Scenario)
-	if test.Part == "" && test.Fault != "" { // even without flags, rehearse tests two disasters
-		test.Part = test.Fault + "; " + test.Recovery
-		if n.explores {
-			test.Part = strings.Join([]string{test.Part, test.Members, test.Etcd, test.Options}, "; ")
-		}
+	test = test.Named(n.name)
+	if isFault := test.Disaster == "" && test.Scenario == ""; n.explores && isFault && test.Part != "" {
+		test.Part = strings.Join([]string{test.Part, test.Members, test.Etcd, test.Options}, "; ")
 	}
 	return test
 }

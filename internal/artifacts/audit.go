@@ -28,6 +28,15 @@ const (
 // IsAudit reports whether an audit has written to dir.
 func IsAudit(dir string) bool { return exists(filepath.Join(dir, auditFile)) }
 
+// AuditStart returns when the audit in dir was last started or continued, or the zero time if dir has no readable audit.
+func AuditStart(dir string) time.Time {
+	record, err := readAudit(dir)
+	if err != nil {
+		return time.Time{}
+	}
+	return record.Executions[len(record.Executions)-1].StartedAt
+}
+
 // Audit is the directory of an audit in progress.
 type Audit struct {
 	dir      string

@@ -177,7 +177,7 @@ func (e auditEntries) testsOfAttempt(a *Attempt) []TestSummary {
 	isMissingRuns := len(runs) < a.Runs || len(runs) == 0
 	switch {
 	case result == "":
-		result, reason = report.NoVerdict, "the audit was stopped before this test had ended"
+		result, reason = report.NoVerdict, "this test is still running, or the audit was stopped"
 	case result == report.Passed && isMissingRuns:
 		result, reason = report.NoVerdict, "the results of this test are missing"
 	}

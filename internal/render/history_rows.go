@@ -306,8 +306,11 @@ func (row testRow) Facts() []Fact {
 	} else if run.hasOwnBackup() && row.Test.Source != report.SourcePipe && !strings.Contains(row.Name, row.Test.Source) {
 		facts = append(facts, Fact{Label: "source", Value: row.Test.Source})
 	}
-	facts = append(facts, Fact{Label: "cluster", Value: row.Test.Cluster}, Fact{Label: "etcd", Value: row.Test.Etcd},
-		Fact{Label: "scripts", Value: row.Test.Scripts}, Fact{Label: "digest of their arguments", Value: row.Test.Arguments})
+	scripts := Fact{Label: "scripts", Value: row.Test.Scripts}
+	if row.Test.Arguments != "" { // the page is passed on, and their digest could confirm a guess of a password
+		scripts.Value += ", with arguments"
+	}
+	facts = append(facts, Fact{Label: "cluster", Value: row.Test.Cluster}, Fact{Label: "etcd", Value: row.Test.Etcd}, scripts)
 	facts = append(facts, LabelFacts(row.Labels)...)
 	if r := run.report; r != nil && r.Backup != nil {
 		if _, isKnown := row.backupAge(); isKnown {

@@ -172,6 +172,15 @@ func TestTargetOfATestThatDidNotRunIsNotMet(t *testing.T) {
 	}
 }
 
+func TestPageDeniesNoTargetOfATestThatDidNotStart(t *testing.T) {
+	rejected := report.Report{Kind: report.KindCheck, Failure: "no such file"}
+	runs := []render.RunSummary{asTest(intactDrill(), report.Test{Disaster: "all-killed"}, 0), asTest(rejected, report.Test{Partial: true}, 1)}
+	page := rendered(t, func(w io.Writer) error { return render.WriteHistoryHTML(w, render.NewHistory(".drill", 0, runs)) })
+	if strings.Contains(page, "No targets were set") || !strings.Contains(page, "because nothing was measured") {
+		t.Errorf("want only the test that measured nothing in:\n%s", page)
+	}
+}
+
 func TestOnlyARepetitionReplacesARun(t *testing.T) {
 	piped := report.Test{Source: report.SourcePipe}
 	file := report.Test{Source: "/b.db"}

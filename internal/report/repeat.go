@@ -1,5 +1,7 @@
 package report
 
+import "cmp"
+
 // Test describes what the user asked a run to test, whatever the run then found. A run repeats an earlier one only if both have the same
 // Kind, and either the same Name and Part or, without a name, the same Test and Labels. The values are compared across releases, so their
 // spelling must not change.
@@ -24,7 +26,7 @@ type Test struct {
 	Cluster string `json:"cluster,omitempty"`
 	// Scripts has the paths of the user's scripts, without their arguments, which may be secret.
 	Scripts string `json:"scripts,omitempty"`
-	// Arguments is a short digest of the scripts' arguments. It is empty if they have none.
+	// Arguments is a short digest of the scripts' arguments, or MaskedArguments. It is empty if they have none, or the test has a name.
 	Arguments string `json:"arguments,omitempty"`
 	// Partial is set if the command line was rejected, so that at most Name and Source are known.
 	Partial bool `json:"partial,omitempty"`
@@ -32,3 +34,20 @@ type Test struct {
 
 // SourcePipe is the Source of a backup that was read from a pipe, which does not say where the backup came from.
 const SourcePipe = "-"
+
+// MaskedArguments replaces the digest of arguments that look secret, because a digest could confirm a guess. Such a run repeats no other.
+const MaskedArguments = "masked"
+
+// Named returns the test under the user's name, or unchanged if the name is empty.
+func (t Test) Named(name string) Test {
+	if name == "" {
+		return t
+	}
+	t.Name = name
+	t.Arguments = ""
+	t.Part = cmp.Or(t.Disaster, t.Scenario)
+	if t.Part == "" && t.Fault != "" { // even without flags, rehearse tests two disasters
+		t.Part = t.Fault + "; " + t.Recovery
+	}
+	return t
+}

@@ -14,6 +14,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/act/userscript"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
+	"github.com/etcd-drill/etcd-drill/internal/sys/secret"
 )
 
 // UserCommand is a command line of the user's, with the name of its flag.
@@ -129,10 +130,12 @@ func scriptsOf(s spec.Spec, others []UserCommand) (scripts, digest string) {
 		commands = append(commands, UserCommand{Flag: "runbook", Line: s.Runbook})
 	}
 	var paths, arguments []string
+	isMasked := false
 	for _, c := range append(commands, others...) {
 		if c.Line == "" {
 			continue
 		}
+		isMasked = isMasked || secret.Mask(c.Line) != c.Line
 		files := []string{spec.CommandName(c.Line)}
 		if argv, err := spec.ResolveCommand(c.Flag, c.Line); err == nil {
 			files = userscript.CommandFiles(argv)
@@ -144,8 +147,10 @@ func scriptsOf(s spec.Spec, others []UserCommand) (scripts, digest string) {
 		}
 		paths = append(paths, setting(c.Flag, strings.Join(files, " ")))
 	}
-	if arguments != nil {
-		digest = fmt.Sprintf("%.4x", sha256.Sum256(fmt.Appendf(nil, "%q", arguments))) // too short to identify a secret
+	if isMasked {
+		digest = report.MaskedArguments
+	} else if arguments != nil {
+		digest = fmt.Sprintf("%.4x", sha256.Sum256(fmt.Appendf(nil, "%q", arguments)))
 	}
 	return listOf(paths...), digest
 }
