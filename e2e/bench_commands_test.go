@@ -65,14 +65,16 @@ etcdutl snapshot restore "$DRILL_DATA_DIR.db" --data-dir "$DRILL_DATA_DIR" --nam
 	})
 
 	It("accepts a known finding, and warns only about the entry that matched nothing", Label("nightly"), func(ctx SpecContext) {
+		f := newExternalCluster(ctx, func(f *externalCluster) { f.preamble = "token=etcd-cluster" })
+		f.sh(ctx, "on a snapshot save etcd.db; stop a b c; touch -t 202601010000 etcd.db")
 		u := processUser()
-		p := u.run("bench", u.put("etcd.db", editedSnapshot(addAlarm)), "--members", "1", "--count", "1",
-			"--restore-command", u.putScript("restore.sh", `base64 <"$DRILL_BACKUP" >"$DRILL_STORE/encoded"`+"\n"+restoreEncoded),
-			"--known", u.put("known.yaml", []byte("[{kind: bad-source, reason: An old alarm}, {kind: stale-id, reason: One token}]")))
+		defaultToken := u.putScript("restore.sh", `DRILL_TOKEN=etcd-cluster; base64 <"$DRILL_BACKUP" >"$DRILL_STORE/encoded"`+"\n"+restoreEncoded)
+		p := u.run("bench", filepath.Join(f.dir, "etcd.db"), "--count", "1", "--restore-command", defaultToken,
+			"--known", u.put("known.yaml", []byte("[{kind: stale-id, reason: One token}, {kind: lost-leases, reason: No locks}]")))
 		p.expectExit(ctx, 0)
 		b := p.benchmark()
 		Expect(b.Known).To(HaveLen(1))
-		Expect(b.Warnings).To(ContainElement(ContainSubstring("entry 2 (stale-id)")))
+		Expect(b.Warnings).To(ContainElement(ContainSubstring("entry 2 (lost-leases)")))
 		Expect(b.Warnings).NotTo(ContainElement(Or(ContainSubstring("entry 1"), ContainSubstring("--rpo"))))
 	})
 
