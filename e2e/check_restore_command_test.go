@@ -44,7 +44,7 @@ var _ = Describe("check --restore-command", func() {
 		Expect(digest(file)).To(Equal(before))
 		p.expectNothingLeft(ctx)
 		expectNoCopies(p.out)
-		Expect(string(p.Out.Contents())).To(MatchRegexp(`547 keys on 3 of 3 members, the same on each; not compared .* the restored backup is unknown`))
+		Expect(string(p.Out.Contents())).To(MatchRegexp(`547 keys on 3 of 3 members, the same on each; not compared .* backup is unknown`))
 		r := p.report()
 		Expect(r.Scripts.RestoreCommand).To(ContainElement(HaveField("SHA256", digest(command))))
 		Expect(r.RTO.Calls).To(HaveLen(3))
