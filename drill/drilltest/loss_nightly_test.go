@@ -19,7 +19,25 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
-func TestTheLossOfABusyWriterIsNeverUnderstated(t *testing.T) {
+// busyHit starts a fault once 100 further writes have been acknowledged.
+type busyHit struct {
+	faults.Injury
+	writes <-chan struct{}
+}
+
+func (b busyHit) Hit(ctx context.Context, v faults.Victim) error {
+	for range 100 {
+		select {
+		case <-b.writes:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+	return b.Injury.Hit(ctx, v)
+}
+
+// An instant kill is not enough, because all of the writes during it can be committed after the last reading.
+func TestWritesDuringAFaultMakeTheLossALowerBound(t *testing.T) {
 	g := gomega.NewWithT(t)
 	etcd, client, _ := startSingle(t, drill.DefaultSpec())
 	backup := etcd.Backup()
@@ -29,6 +47,7 @@ func TestTheLossOfABusyWriterIsNeverUnderstated(t *testing.T) {
 	defer cancel()
 	var writers sync.WaitGroup
 	var mu sync.Mutex
+	writes := make(chan struct{})
 	for range 4 {
 		writers.Go(func() {
 			for ctx.Err() == nil {
@@ -36,11 +55,15 @@ func TestTheLossOfABusyWriterIsNeverUnderstated(t *testing.T) {
 					mu.Lock()
 					acknowledged++
 					mu.Unlock()
+					select {
+					case writes <- struct{}{}:
+					default:
+					}
 				}
 			}
 		})
 	}
-	etcd.Inject(faults.Kill(faults.All))
+	etcd.Inject(faults.New(busyHit{Injury: faults.Kill(faults.All).Injury(), writes: writes}, faults.All))
 	cancel()
 	writers.Wait()
 	etcd.Restore(backup)
