@@ -36,6 +36,7 @@ func smallBenchmark(t *testing.T) benchmark.Plan {
 			return opts
 		},
 		Progress: func(string) {},
+		Failed:   func(report.Report) {},
 		Out:      io.Discard,
 	}
 }
