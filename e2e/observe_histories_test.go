@@ -17,8 +17,10 @@ import (
 var _ = Describe("observe with a member that serves as an empty cluster of its own", func() {
 	// serveEmpty defines a function that restarts a member without its data, and lets it acknowledge a write.
 	const serveEmpty = `serve_empty() { stop "$1"; rm -r "$1.etcd"; (members=$1; start "$1"); put "$1" /lost; }; `
-	// overlap lets member c serve while the other members acknowledge the workload's writes. The probes see both many times.
-	const overlap = serveEmpty + `serve_empty c; on a watch --prefix etcd-drill/observe/ | head -n 360 >/dev/null; `
+	// overlap lets member c serve while the other members acknowledge the workload's writes. The probes see both many times. If c
+	// were the leader, it could serve before the others do again, and would end the workload like a restored cluster.
+	const overlap = serveEmpty + `until etcdctl --endpoints "$(client a),$(client b),$(client c)" move-leader "$(id_of a)"; do sleep 0.2; done
+		serve_empty c; on a watch --prefix etcd-drill/observe/ | head -n 360 >/dev/null; `
 
 	It("fails if the original cluster continues", func(ctx SpecContext) {
 		f := newExternalCluster(ctx)
