@@ -56,7 +56,8 @@ func checkTestName(name string) error {
 // apply returns the test with the name, if there is one.
 func (n testNaming) apply(test report.Test) report.Test {
 	test = test.Named(n.name)
-	if isFault := test.Disaster == "" && test.Scenario == ""; n.explores && isFault && test.Part != "" {
+	isNamedByFault := test.Part != "" && test.Disaster == "" && test.Scenario == ""
+	if n.explores && isNamedByFault {
 		test.Part = strings.Join([]string{test.Part, test.Members, test.Etcd, test.Options}, "; ")
 	}
 	return test
